@@ -13,6 +13,7 @@ import {
   type RequiredFence,
 } from '../../core/fleet/fence-test.ts';
 import type { NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { inspectNode } from './inspect-node.ts';
 import { getPowerSwitch } from '../../adapters/power/select.ts';
@@ -110,7 +111,9 @@ const testFence = async (
   } catch (error) {
     logFailure(`Testing the ${kind} fence of ${context.node}`, error);
     const how =
-      error instanceof BatonError ? `${error.message}.` : 'The test could not be completed.';
+      error instanceof BatonError
+        ? endWithPeriod(error.message)
+        : 'The test could not be completed.';
     return { code: kind === 'stopped' ? 'CommandNotRun' : 'PowerUnreachable', how };
   }
 };

@@ -28,6 +28,7 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { coversGuard } from '../../core/safety/provider-proof.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
@@ -194,5 +195,7 @@ export const restorePower = async (
   if (result === 'started' && cut.startedMs !== undefined) {
     return power.kind === 'ec2' ? `${stayedOff}. ${volumeKeyHint}` : stayedOff;
   }
-  return result instanceof BatonError ? `${result.message}. ${result.fix}` : outcomes[result];
+  return result instanceof BatonError
+    ? `${endWithPeriod(result.message)} ${result.fix}`
+    : outcomes[result];
 };

@@ -2,6 +2,7 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { formatSurveySummary, computeTotals } from '../../core/fleet/survey-totals.ts';
 import { selectShard } from '../../core/fleet/survey-shards.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import { readFleetFacts } from '../queries/snapshot.ts';
 import { survey as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
@@ -62,7 +63,10 @@ export const survey: Task<
   // The alarms do not depend on these records.
   const recording = recordAndPage(deps, { readings, facts, position }, pagingSignal).then(
     (stored) => ({ stored, error: '' }),
-    (error: Error) => ({ stored: notes, error: `Its notes were not stored: ${error.message}. ` }),
+    (error: Error) => ({
+      stored: notes,
+      error: `Its notes were not stored: ${endWithPeriod(error.message)} `,
+    }),
   );
   const [recorded, dutyHealth, fenceTotals] = await Promise.all([
     recording,

@@ -11,6 +11,7 @@ import { refuse } from '../../chains/interface/node/transfer.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { UnsupportedSetup } from '../../core/guard/unsupported-setups.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import { connectToAws, requireRegion } from '../aws/aws-connection.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { readLaunch } from '../launch/read-launch.ts';
@@ -148,7 +149,7 @@ export const runHandCommand = async (
   } catch (error) {
     const isKnown = error instanceof BatonError;
     const fix = isKnown ? error.fix : 'Remove the cause, then run the same command again.';
-    process.stderr.write(`install.sh: ${(error as Error).message}.\nNext: ${fix}\n`);
+    process.stderr.write(`install.sh: ${endWithPeriod((error as Error).message)}\nNext: ${fix}\n`);
     return isKnown && error.code === 'GuardRefused' ? 4 : 3;
   }
 };

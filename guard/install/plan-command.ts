@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { registry } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
 import { explainUnsupported } from '../../core/guard/unsupported-setups.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import { getGuardUnit, type GuardConfig } from '../config/config.ts';
 import type { FirstInventory } from '../hand-over/command.ts';
 import { readMarker } from '../state/marker.ts';
@@ -76,7 +77,7 @@ const findKeys = async (host: InstallHost): Promise<{ keys: Keys } & Remarks> =>
     const { keys, text, unsupported } = await host.takeInventory();
     return { keys, unsupported, ...(keys === 'unknown' && { warning: text }) };
   } catch (error) {
-    const warning = `It is unknown whether this node has its own key: ${(error as Error).message}.`;
+    const warning = `It is unknown whether this node has its own key: ${endWithPeriod((error as Error).message)}`;
     return { keys: 'unknown', warning };
   }
 };

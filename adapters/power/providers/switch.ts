@@ -12,6 +12,7 @@ import type { PowerTest } from '../../../core/fleet/fence-test.ts';
 import type { CutGuard, PowerReading, PowerRequest } from '../../../core/safety/power-proof.ts';
 import { coversGuard } from '../../../core/safety/provider-proof.ts';
 import { durationMs, formatUtc } from '../../../core/safety/time.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import type { ServerRecords } from '../../aws/stores/server-records.ts';
 import { logAndReturn, logFailure } from '../../os/failure-log.ts';
 import { toPowerError } from '../errors.ts';
@@ -264,9 +265,14 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     try {
       ({ read } = await this.#awaitRead(power, signal));
     } catch (error) {
-      return { works: false, code: 'PowerUnreachable', how: `${(error as Error).message}.` };
+      return {
+        works: false,
+        code: 'PowerUnreachable',
+        how: endWithPeriod((error as Error).message),
+      };
     }
-    if (read.error) return { works: false, code: read.error.code, how: `${read.error.message}.` };
+    if (read.error)
+      return { works: false, code: read.error.code, how: endWithPeriod(read.error.message) };
     try {
       const warning = await api.check?.(power, this.#withTimeout(signal));
       const how = `${api.name} (preview) shows server ${power.server} as ${read.state}.`;

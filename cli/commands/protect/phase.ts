@@ -3,6 +3,7 @@ import { namesOperatorRole } from '../../../core/config/roles.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import { readNodesConfig } from '../../../functions/queries/validator.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { listLines, type CommandResult } from '../../io/output.ts';
@@ -183,7 +184,7 @@ export const reachHolder = async (
     return host;
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
-    setup.context.output.progress(`! ${error.message}. ${error.fix}`);
+    setup.context.output.progress(`! ${endWithPeriod(error.message)} ${error.fix}`);
     return null;
   }
 };

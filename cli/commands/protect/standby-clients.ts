@@ -8,6 +8,7 @@ import {
   type NodeKeys,
 } from '../../../core/failover/readiness/own-key.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { quoteForShell } from '../../io/shell.ts';
 import { pollUntil } from '../../operations/nodes/step.ts';
@@ -41,7 +42,7 @@ const startClient = async (setup: Setup, node: NodeConfig, unit: string): Promis
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
     context.output.progress(
-      `! ${error.message}. Once the client has no key at all, run on ${node.name}: sudo ${command}`,
+      `! ${endWithPeriod(error.message)} Once the client has no key at all, run on ${node.name}: sudo ${command}`,
     );
   }
 };
@@ -70,7 +71,10 @@ const handOverStandby = async (
   const result = await runHandOver(hosts.openGuarded(validator, node), validator, files).catch(
     (error: unknown) => {
       if (!(error instanceof BatonError)) throw error;
-      throw new Pause(`${error.message}.`, `On ${node.name}: ${formatHandOver(validator, files)}`);
+      throw new Pause(
+        endWithPeriod(error.message),
+        `On ${node.name}: ${formatHandOver(validator, files)}`,
+      );
     },
   );
   if (result.exitCode !== 0) {

@@ -9,6 +9,7 @@ import { chainLabel, type MonitoredConfig } from '../../../core/config/config.ts
 import { BatonError } from '../../../core/errors.ts';
 import type { ListenAddress } from '../../../core/listen-address.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import type { WatchEvent, watchJson } from './json.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { getDefaultStatePath } from '../../operations/local-watch/paths.ts';
@@ -61,7 +62,7 @@ const openState = async (
   } catch (error) {
     const isOptional = file === undefined && alerts === undefined;
     if (!isOptional || !(error instanceof BatonError) || error.code !== 'InputInvalid') throw error;
-    return { warning: `Baton ${error.message}. This run keeps no history.` };
+    return { warning: `Baton ${endWithPeriod(error.message)} This run keeps no history.` };
   }
 };
 

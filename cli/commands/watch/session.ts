@@ -6,6 +6,7 @@ import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
 import { listOpenPages } from '../../../core/view/health-alerts.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import type { WatchEvent } from './json.ts';
 import { describeAlerts } from './alerts.ts';
 import { ChangeLog } from './changes.ts';
@@ -229,7 +230,7 @@ export class WatchSession {
       if (this.#isSaveFailing) this.#emit('note', 'The state is saved again.');
       this.#isSaveFailing = false;
     } catch (error) {
-      const message = `The state cannot be saved: ${(error as Error).message}. Alerts are still sent, but a restart may repeat them or leave them open.`;
+      const message = `The state cannot be saved: ${endWithPeriod((error as Error).message)} Alerts are still sent, but a restart may repeat them or leave them open.`;
       if (!this.#isSaveFailing) this.#emit('warning', message);
       this.#isSaveFailing = true;
     }

@@ -1,6 +1,7 @@
 import { findStackRole, type StackRole } from '../../../core/config/roles.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { getPrincipalName } from '../../../core/safety/approval.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import type { Context } from '../context.ts';
 import {
   findMfaSerial,
@@ -54,7 +55,7 @@ const checkProfile = async (
     return ok(`Profile ${name} has the role ${role}, as ${getPrincipalName(arn)}.`);
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
-    return fail(`The role ${role} is not available: ${error.message}.`, error.fix);
+    return fail(`The role ${role} is not available: ${endWithPeriod(error.message)}`, error.fix);
   }
 };
 

@@ -1,4 +1,4 @@
-import { pluralize } from '../../../core/format.ts';
+import { endWithPeriod, pluralize } from '../../../core/format.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { Observed } from '../../../core/observed.ts';
@@ -44,7 +44,7 @@ export const attempt = async (check: () => Promise<Diagnosis>): Promise<Diagnosi
     return await check();
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
-    return fail(`${error.message}.`, error.fix);
+    return fail(endWithPeriod(error.message), error.fix);
   }
 };
 
@@ -54,7 +54,7 @@ export const toUnobserved = (error: unknown): Unobserved => {
   if (!(error instanceof BatonError)) throw error;
   return error.code === 'LeaseInvalid'
     ? { broken: error.message }
-    : { unknown: `Could not be read: ${error.message}.` };
+    : { unknown: `Could not be read: ${endWithPeriod(error.message)}` };
 };
 
 export const observeFact = <Fact extends StoredFact>(

@@ -11,6 +11,7 @@ import { redactUrl, toBaseUrl } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { toOneLine } from '../../../core/safety/text.ts';
 import { durationMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import { explainEndpoint, recordTraffic, toUniqueName, toVantages } from './endpoint.ts';
 
 /** Turns `--rpc` and `--validator` into entries of validators.yaml. */
@@ -111,7 +112,8 @@ const detectOnAll = async (
         const other = await Promise.race([attempts[index], timeout]);
         if (other) checkAgreement(first, other);
       } catch (error) {
-        if (isUnreachable(error)) return deps.warn(`${error.message}. Baton keeps trying it.`);
+        if (isUnreachable(error))
+          return deps.warn(`${endWithPeriod(error.message)} Baton keeps trying it.`);
         if (!(error instanceof BatonError) || error.field === '--rpc') throw error;
         const where = `${redactUrl(first.vantage.url)} knows the validator on ${describeNetwork(first.found.chain)}, but ${redactUrl(vantage.url)} does not`;
         throw new BatonError('InputInvalid', `${where}: ${error.message}`, {

@@ -19,7 +19,7 @@ import {
 import type { WaitingRecord } from '../../../core/safety/approval.ts';
 import type { BatchId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { formatNext, pluralize } from '../../../core/format.ts';
+import { endWithPeriod, formatNext, pluralize } from '../../../core/format.ts';
 import {
   describePendingRequest,
   formatPendingRequest,
@@ -210,7 +210,7 @@ export const followList = async (
       logFailure('Following a list of moves', error);
       failures.push(error);
       if (failures.length === reportAfterFailures) {
-        output.progress(`! ${error.message}. This command keeps trying.`);
+        output.progress(`! ${endWithPeriod(error.message)} This command keeps trying.`);
       }
     }
     await clock.sleep(pollMs, signal).catch((error: unknown) => {

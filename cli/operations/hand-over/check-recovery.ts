@@ -6,6 +6,7 @@ import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { listRecoveredKeys } from '../../../chains/ethereum/keys/recovered-keys.ts';
 import { hasKeySet } from '../../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import { isKeySetStale, listPublicKeys } from '../seal/chain-keys.ts';
 import { diagnose, fail, ok, type Diagnosis } from '../checks/finding.ts';
 import type { KeyIdentity } from '../seal/compare-key.ts';
@@ -105,7 +106,10 @@ export const checkRecoveryCopy = async (
   try {
     bytes = await open(copy, encrypted);
   } catch (error) {
-    return fail(`${(error as Error).message}.`, `Give the right identity, or: ${sealAgain}`);
+    return fail(
+      endWithPeriod((error as Error).message),
+      `Give the right identity, or: ${sealAgain}`,
+    );
   }
   try {
     if (isKeySetStale(config, vault)) {

@@ -11,6 +11,7 @@ import { listRoleApprovers, namesOperatorRole } from '../../../core/config/roles
 import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import { checkNetwork } from '../discovery/discover.ts';
 import { toUniqueName, toVantages } from '../discovery/endpoint.ts';
 import type { InitAnswers } from '../draft/answers.ts';
@@ -84,7 +85,9 @@ const checkVantage = async (
     await checkNetwork(deps, chain, vantage);
   } catch (error) {
     if (!(error instanceof BatonError) || error.code !== 'EndpointUnreachable') throw error;
-    terminal.print(`  ! ${error.message}. Baton keeps this endpoint. Type < to enter another.`);
+    terminal.print(
+      `  ! ${endWithPeriod(error.message)} Baton keeps this endpoint. Type < to enter another.`,
+    );
   }
 };
 

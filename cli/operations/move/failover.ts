@@ -24,6 +24,7 @@ import {
   formatPendingRequest,
 } from '../../../core/view/pending-request.ts';
 import { formatEnding, findEnding } from '../../../core/view/signing-status.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { requireReleaseCustody, parseValidator, parseFreeText, type Context } from '../context.ts';
@@ -154,7 +155,7 @@ export const followExecution = async (
       failures.push(progress.failure);
       if (failures.length === reportAfterFailures) {
         context.output.progress(
-          `! ${progress.failure.message}. The execution is not affected, and this command keeps trying.`,
+          `! ${endWithPeriod(progress.failure.message)} The execution is not affected, and this command keeps trying.`,
         );
       }
       await context.clock.sleep(pollMs, signal);

@@ -1,7 +1,7 @@
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Pause } from '../../../core/failover/limits/pause.ts';
-import { formatList } from '../../../core/format.ts';
+import { endWithPeriod, formatList } from '../../../core/format.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { CommandResult, Output } from '../../io/output.ts';
 import { quoteForShell } from '../../io/shell.ts';
@@ -46,7 +46,8 @@ const selectWatched = (
     const message = `no baton watch on this machine has ${formatList(unknown)}`;
     throw errors[0] ?? new BatonError('ValidatorUnknown', message, { fix });
   }
-  for (const error of errors) output.progress(`! Not changed: ${error.message}. ${error.fix}`);
+  for (const error of errors)
+    output.progress(`! Not changed: ${endWithPeriod(error.message)} ${error.fix}`);
   return watches
     .map((watch) => ({
       ...watch,

@@ -5,6 +5,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { requireNodesInFile } from '../../../core/config/monitored.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { endWithPeriod } from '../../../core/format.ts';
 import type { Context } from '../context.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import { findMismatch, type KeyIdentity } from './compare-key.ts';
@@ -131,7 +132,7 @@ export const checkKey = async (
   const error = config && (await findMismatch(context, config, key));
   const differs = error?.code === 'KeyInvalid';
   if (differs && (isNamed || (key.raw && stored))) throw error;
-  if (error) warn(`${error.message}. baton apply checks it again.`);
+  if (error) warn(`${endWithPeriod(error.message)} baton apply checks it again.`);
   const matches = error === null;
   const isSameKey =
     key.publicKey !== undefined &&
