@@ -6,6 +6,7 @@ import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { remaining, makeHealthyWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
+import * as tasks from '../failover/contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { drill } from './drill.ts';
 
@@ -45,7 +46,7 @@ describe('a drill', () => {
       },
     };
     expect(world.inputs).toEqual([input]);
-    expect(contract.executionInput.parse(world.inputs[0])).toEqual(world.inputs[0]);
+    expect(tasks.executionInput.parse(world.inputs[0])).toEqual(world.inputs[0]);
   });
   test('does not go to a drained machine, whose silence blocks no other drill', async () => {
     const world = dueWorld();

@@ -18,7 +18,7 @@ import { readExcludedFor } from '../queries/placement.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
 import { wakeAndWaitForReports, type Reports } from '../queries/reports.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import type { assess as contract } from '../contract.ts';
+import type { assess as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import {
   hasFewVantages,

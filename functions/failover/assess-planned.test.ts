@@ -17,7 +17,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { assess as contract, executionInput } from '../contract.ts';
+import { assess as contract, executionInput } from './contract.ts';
 import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 

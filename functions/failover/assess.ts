@@ -13,7 +13,7 @@ import { endWithPeriod } from '../../core/format.ts';
 import { readBatchState } from '../queries/batch.ts';
 import { findLostMachine } from '../queries/incident.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
-import { assess as contract } from '../contract.ts';
+import { assess as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import { releaseLimitSlot, checkHourlyLimit } from '../watch/hourly-limit.ts';

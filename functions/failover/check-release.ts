@@ -9,7 +9,7 @@ import { nextTerm } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { nameTermKeys, type NodeRelease } from '../queries/seal-for-node.ts';
 import { requireConfig } from '../queries/validator.ts';
-import type { checkRelease as contract } from '../contract.ts';
+import type { checkRelease as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import { waitForNextBlock } from './quiet-time.ts';

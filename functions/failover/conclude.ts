@@ -25,7 +25,7 @@ import { adviseUnfenceable } from '../../core/view/way-out.ts';
 import { replaceIdsWithNames } from '../../core/format.ts';
 import { describeStateFailure } from '../../core/view/format.ts';
 import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
-import { conclude as contract } from '../contract.ts';
+import { conclude as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';

@@ -10,7 +10,7 @@ import { isSameReport } from '../../core/watch/holder-health.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../adapters/power/switch.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import { fence as contract } from '../contract.ts';
+import { fence as contract } from './contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { readPendingOrder } from '../queries/power-orders.ts';

@@ -6,7 +6,7 @@ import { alex, amber, fencing, makeConfig, makeReport, run, v } from '../../test
 import { verdictRequest } from '../../test/support/deps.ts';
 import { call, failingWorld, fenceInput } from '../../test/support/failover.ts';
 import { makeIncident } from '../../test/support/lost-machine.ts';
-import { requestApproval as contract } from '../contract.ts';
+import { requestApproval as contract } from './contract.ts';
 import { assess } from './assess.ts';
 import { fence } from './fence.ts';
 import { requestApproval } from './request-approval.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { birch, robin, run } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call } from '../../test/support/failover.ts';
-import { assess as contract } from '../contract.ts';
+import { assess as contract } from './contract.ts';
 import { assess } from './assess.ts';
 import { requestApproval } from './request-approval.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '../../core/obstacles/rehearsal.ts';
 import { nextTerm, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs } from '../../core/safety/time.ts';
-import type { rehearse as contract } from '../contract.ts';
+import type { rehearse as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import { requireConfig } from '../queries/validator.ts';

@@ -20,7 +20,7 @@ import { getWakeTimeoutMs, readReports, waitForNewReports } from '../queries/rep
 import { sealForNode, type NodeRelease } from '../queries/seal-for-node.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import { reinstate as contract } from '../contract.ts';
+import { reinstate as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';

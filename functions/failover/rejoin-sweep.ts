@@ -6,7 +6,7 @@ import type { Quarantine } from '../../core/failover/fencing/quarantine.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { formatList } from '../../core/format.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import type { rejoinSweep as contract } from '../contract.ts';
+import type { rejoinSweep as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import { readFreeze } from '../queries/breaker.ts';

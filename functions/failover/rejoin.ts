@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { isQuarantined } from '../../core/failover/fencing/quarantine.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import { type rejoin as contract, rejoinFunction } from '../contract.ts';
+import { type rejoin as contract, rejoinFunction } from './contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { startUnits, tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';

@@ -14,7 +14,7 @@ import { findQuarantined } from '../queries/quarantine.ts';
 import { sealForNode } from '../queries/seal-for-node.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import { type releaseKey as contract, releaseKeyFunction } from '../contract.ts';
+import { type releaseKey as contract, releaseKeyFunction } from './contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { checkRelease } from './check-release.ts';

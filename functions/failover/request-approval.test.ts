@@ -8,7 +8,7 @@ import { listSlackTexts } from '../../test/support/alerts/announce-fixtures.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import type { requestApproval as contract } from '../contract.ts';
+import type { requestApproval as contract } from './contract.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { requestApproval } from './request-approval.ts';
 

@@ -31,7 +31,7 @@ import { describeLoss, formatIncidentTitle } from '../../core/view/incident.ts';
 import { findLostMachine } from '../queries/incident.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { requireConfig } from '../queries/validator.ts';
-import { requestApproval as contract } from '../contract.ts';
+import { requestApproval as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';

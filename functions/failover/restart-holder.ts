@@ -5,7 +5,7 @@ import type { ExecutionName } from '../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { getNodeName } from '../../core/view/format.ts';
-import type { rejoin as contract } from '../contract.ts';
+import type { rejoin as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readReports, waitForNewReports } from '../queries/reports.ts';
 import { startUnits, type RejoinNeed } from './rejoin-node.ts';

@@ -1,6 +1,6 @@
 import { attemptId } from '../../core/safety/ids.ts';
 import { settle as settleWrite } from '../../core/safety/lease.ts';
-import { settle as contract } from '../contract.ts';
+import { settle as contract } from './contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';

@@ -5,7 +5,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { isContinued } from '../../core/failover/continuation.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { getHeight, getLastCoveredHeight } from '../../core/safety/watermark.ts';
-import type { verifyMemory } from '../contract.ts';
+import type { verifyMemory } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { findAnyHead } from './starting-watermark.ts';
 

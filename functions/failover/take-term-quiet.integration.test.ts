@@ -16,7 +16,7 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { takeTerm as contract } from '../contract.ts';
+import { takeTerm as contract } from './contract.ts';
 import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';

@@ -20,7 +20,7 @@ import { requireClosedBreaker } from '../queries/breaker.ts';
 import { logVotes } from '../queries/recorded-votes.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig } from '../queries/validator.ts';
-import { takeTerm as contract } from '../contract.ts';
+import { takeTerm as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';

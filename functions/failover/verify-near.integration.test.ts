@@ -4,7 +4,7 @@ import { birch, makeConfig, makeLease, run, t, v } from '../../test/support/core
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { createNearChain, getEpochStartMs, toAccount } from '../../test/system/watch/near-chain.ts';
 import { during, minutes } from '../../test/system/watch/rpc-network.ts';
-import { verify as contract } from '../contract.ts';
+import { verify as contract } from './contract.ts';
 import { verify } from './verify.ts';
 
 /** Verify on the model of NEAR's mainnet, with five vantages. */

@@ -10,7 +10,7 @@ import { covers, formatDuty } from '../../core/safety/watermark.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { readLoweringInput, readValidReport } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import { verify as contract } from '../contract.ts';
+import { verify as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';

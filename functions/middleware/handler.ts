@@ -12,7 +12,7 @@ import type { Deps, Factories } from './deps.ts';
 import { enableFailureLog, logger } from './log.ts';
 
 /**
- * The middleware around every function: it validates input and output against contract.ts, sets a
+ * The middleware around every function: it validates input and output against a contract, sets a
  * deadline for all calls, and logs one line per invocation.
  */
 
@@ -27,7 +27,7 @@ export type Action<In, Out, Need extends keyof Deps = keyof Deps> = (
   remainingMs: () => number,
 ) => Promise<Out>;
 
-/** An `Action` whose input and output come from one entry of contract.ts. */
+/** An `Action` whose input and output come from one entry of a contract.ts. */
 export type Task<
   Contract extends { input: z.ZodType; output: z.ZodType },
   Need extends keyof Deps,

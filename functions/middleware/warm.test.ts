@@ -6,7 +6,7 @@ import { readRequestBytes, closeServer, listen } from '../../local/loopback.ts';
 import { handlerFiles } from '../../test/infra/deploy/function-names.ts';
 import { driven } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
-import * as contract from '../contract.ts';
+import * as contract from '../failover/contract.ts';
 import type { Deps } from './deps.ts';
 import { createHandler } from './handler.ts';
 import { createHttpHandler } from './http.ts';

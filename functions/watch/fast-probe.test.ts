@@ -6,7 +6,7 @@ import { amber, birch, makeConfig, fencing, makeReport, v } from '../../test/sup
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { watchUntil } from '../../test/support/failover.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { executionInput } from '../contract.ts';
+import { executionInput } from '../failover/contract.ts';
 import { watch } from './watch.ts';
 
 /** The validator fails just after a round. Regular rounds alone would detect that 14.9 s later. */

@@ -6,7 +6,7 @@ import { birch, driven, fencing, makeConfig, robin, v } from '../../test/support
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { createFakeMetrics, type FakeMetrics } from '../../test/support/aws/fake-metrics.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import * as contract from '../contract.ts';
+import * as contract from '../failover/contract.ts';
 import { settle } from '../failover/settle.ts';
 import { createHandler, type Action } from '../middleware/handler.ts';
 import { enableFailureLog, logger } from '../middleware/log.ts';

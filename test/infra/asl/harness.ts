@@ -15,7 +15,7 @@ import {
   takeTerm,
   verify,
   conclude,
-} from '../../../functions/contract.ts';
+} from '../../../functions/failover/contract.ts';
 import { loadDefinition } from '../../../local/asl/definition.ts';
 import {
   Interpretation,

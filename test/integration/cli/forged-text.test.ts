@@ -2,7 +2,7 @@ import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
 import { toOneLine, toPrintableJson } from '../../../core/safety/text.ts';
-import { executionInput } from '../../../functions/contract.ts';
+import { executionInput } from '../../../functions/failover/contract.ts';
 import {
   client,
   enrolled,

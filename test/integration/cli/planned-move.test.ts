@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parseAt, parseWindow } from '../../../cli/operations/move/move-window.ts';
 import { executionName } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';
-import { executionInput } from '../../../functions/contract.ts';
+import { executionInput } from '../../../functions/failover/contract.ts';
 import {
   baton,
   enrolled,

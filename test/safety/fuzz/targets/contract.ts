@@ -1,4 +1,4 @@
-import * as contract from '../../../../functions/contract.ts';
+import * as contract from '../../../../functions/failover/contract.ts';
 import { readEnv } from '../../../../functions/middleware/environment.ts';
 import { createHandler } from '../../../../functions/middleware/handler.ts';
 import type { Deps } from '../../../../functions/middleware/deps.ts';
@@ -223,7 +223,7 @@ const tasks: readonly TaskSpec[] = [
 const taskInput = target<Input>({
   name: 'task-input',
   about:
-    'functions/contract.ts through functions/middleware/handler.ts, and the output of SendTaskSuccess',
+    'functions/failover/contract.ts through functions/middleware/handler.ts, and the output of SendTaskSuccess',
   make: (random, valid) => {
     const task = random.below(tasks.length);
     const value = (tasks[task] as TaskSpec).make(random);

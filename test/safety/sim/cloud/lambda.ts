@@ -23,6 +23,7 @@ import { Workflow } from '../../../../adapters/aws/workflow/workflow.ts';
 import { answer } from '../../../../functions/operators/answer.ts';
 import { assess } from '../../../../functions/failover/assess.ts';
 import * as contract from '../../../../functions/contract.ts';
+import * as tasks from '../../../../functions/failover/contract.ts';
 import { fence } from '../../../../functions/failover/fence.ts';
 import { reinstate } from '../../../../functions/failover/reinstate.ts';
 import { rejoinOrSweep } from '../../../../functions/failover/rejoin.ts';
@@ -88,16 +89,16 @@ const defineHandler = (
 
 const handlers: Readonly<Record<string, HandlerEntry>> = Object.fromEntries(
   [
-    defineHandler('Assess', contract.assess, assess),
-    defineHandler('RequestApproval', contract.requestApproval, requestApproval),
-    defineHandler('TakeTerm', contract.takeTerm, takeTerm),
-    defineHandler('Fence', contract.fence, fence),
-    defineHandler('ReleaseKey', contract.releaseKeyFunction, releaseOrCheck),
-    defineHandler('Verify', contract.verify, verify),
-    defineHandler('Settle', contract.settle, settle),
-    defineHandler('Rejoin', contract.rejoinFunction, rejoinOrSweep),
-    defineHandler('Reinstate', contract.reinstate, reinstate),
-    defineHandler('Conclude', contract.conclude, conclude),
+    defineHandler('Assess', tasks.assess, assess),
+    defineHandler('RequestApproval', tasks.requestApproval, requestApproval),
+    defineHandler('TakeTerm', tasks.takeTerm, takeTerm),
+    defineHandler('Fence', tasks.fence, fence),
+    defineHandler('ReleaseKey', tasks.releaseKeyFunction, releaseOrCheck),
+    defineHandler('Verify', tasks.verify, verify),
+    defineHandler('Settle', tasks.settle, settle),
+    defineHandler('Rejoin', tasks.rejoinFunction, rejoinOrSweep),
+    defineHandler('Reinstate', tasks.reinstate, reinstate),
+    defineHandler('Conclude', tasks.conclude, conclude),
     defineHandler('Watch', contract.watch, watch),
     defineHandler('Answer', contract.answer, answer),
     defineHandler('Survey', contract.survey, survey),
