@@ -36,6 +36,8 @@ interface Deployed extends Version {
 interface Hooks {
   /** Resolves a template that the SAM CLI has uploaded to this URL. */
   readonly uploaded: (url: string, parameters: Record<string, string>) => Resolved;
+  /** The text of that template. */
+  readonly readUploaded?: (url: string) => string | undefined;
   /** Finds a resource of a new stack that AWS would refuse to create. */
   readonly findFailure?: (resolved: Resolved) => Promise<Failure | undefined>;
   readonly onDeployed: (resolved: Resolved) => void;
@@ -140,6 +142,10 @@ export class CloudFormation implements Service {
   #describeStack(action: string, key: string, found: Deployed): object {
     const { stack: StackName, outputs } = found.resolved;
     if (action === 'GetTemplateSummary') return { Parameters: listParameters(found) };
+    if (action === 'GetTemplate') {
+      const { body } = found;
+      return { TemplateBody: body.startsWith('http') ? this.#hooks?.readUploaded?.(body) : body };
+    }
     if (action === 'DescribeStacks') {
       const Outputs = Object.entries(found.failure ? {} : outputs).map(
         ([OutputKey, { Value }]) => ({
@@ -152,6 +158,7 @@ export class CloudFormation implements Service {
           {
             StackName,
             StackStatus: this.#getStatus(found),
+            EnableTerminationProtection: 'false',
             Parameters: listParameters(found),
             Outputs,
           },

@@ -81,6 +81,7 @@ export const startEmptyAccount = async (
         outputs: { ...resolved.outputs, ApprovalsUrl: { Value: cloud.approvalsUrl } },
       };
     },
+    readUploaded: (url) => s3.objects.get(new URL(url).pathname)?.toString(),
     findFailure: findLogGroupFailure,
     onDeployed: ({ stack, parameters: { CanaryValidators, DryRun, SingleOperator } }) => {
       if (stack !== 'baton') return;

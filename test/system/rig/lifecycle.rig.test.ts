@@ -15,6 +15,7 @@ import { type TickerView, createTickerView } from '../../../cli/operations/sandb
 import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import { until } from '../../../local/until.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { samBucket } from '../../integration/accounts/cloudformation.ts';
 import { otherAccount } from '../../integration/accounts/empty-account.ts';
 import { answerPrompt, type Typing } from '../../integration/accounts/terminal.ts';
 import { root } from '../../repo/docs/extract-commands.ts';
@@ -383,4 +384,23 @@ test('a profile with a second factor asks for its code once', async () => {
   expect(output.match(/MFA code of/g)).toHaveLength(1);
   expect(output).toContain('No validator is configured.');
   expect(await must('baton status --profile requester', {}, 2)).toContain('MFA code');
+});
+
+test('the stacks that the manual deletes are all that remain, and SAM removes its uploads', async () => {
+  const confirm: Typing = { answer: (line) => (line.endsWith('[y/N]: ') ? 'y' : undefined) };
+  const listUploads = () => [...aws.s3.objects.keys()].filter((path) => path.includes(samBucket));
+  const uploads = listUploads();
+  expect(uploads).not.toEqual([]);
+  expect(await must('sam list stack-outputs --stack-name baton')).toContain('AfterDelete');
+
+  await must('sam delete --stack-name baton-machines', confirm);
+  for (const stack of ['baton-machines', 'baton-reach', 'baton-documents']) {
+    await must(`sam delete --stack-name ${stack} --profile other --region eu-west-1`, confirm);
+  }
+  // These commands also read the home stack's samconfig.toml.
+  expect(listUploads()).toEqual(uploads);
+
+  await must('sam delete', confirm);
+  expect([...aws.cloudFormation.stacks.keys()]).toEqual([]);
+  expect(listUploads()).toEqual([]);
 });
