@@ -3,8 +3,11 @@ import type { DownKind, NodeReport } from '../safety/report.ts';
 
 type Report = Pick<NodeReport, 'distress' | 'downKind'> | undefined;
 
+/** Null for any distress but that of a client that is down. */
 export const getDownKind = (report: Report): DownKind | null =>
-  report?.distress ? (report.downKind ?? parseDownKind(report.distress)) : null;
+  report?.distress && reportsDistress(report, 'ValidatorDown')
+    ? (report.downKind ?? parseDownKind(report.distress))
+    : null;
 
 export const reportsUnitDead = (report: Report): boolean => getDownKind(report) === 'dead';
 

@@ -54,3 +54,22 @@ test.each<[string, Partial<ExcuseFacts>, boolean]>([
 ])('after the enrolment, a holder that %s', (_, facts, isExcused) => {
   expect(findExcuse({ ...handOver, ...facts }).excuse).toBe(isExcused ? 'HandOver' : undefined);
 });
+
+test.each([
+  ['KeyInvalid', false, false],
+  ['OpenFailed', false, false],
+  ['GuardRefused', false, false],
+  ['StartRefused', false, false],
+  ['CannotSign', false, false],
+  ['SignerStopped', true, false],
+  ['DutiesRefused', true, false],
+  ['CallerRefused', true, false],
+  ['HealthUnknown', false, true],
+  ['ClientUnreachable', false, true],
+])('a first holder that reports %s', (code, signing, isWait) => {
+  const holder = makeReport({ signing, floor: lease.term, distress: `${code}: details` });
+  const isExcusedAfter = (lastedMs: number): boolean =>
+    findExcuse({ ...handOver, holder, outage: { ...outage, readyingMs: nowMs - lastedMs } })
+      .excuse === 'HandOver';
+  expect([isExcusedAfter(10_000), isExcusedAfter(handOver.signatureMs)]).toEqual([true, isWait]);
+});

@@ -1,5 +1,6 @@
 import { getDownKind } from '../compat/down-kind.ts';
-import { parseDistressCode, reportsDistress, reportsNodeFault } from '../compat/legacy-text.ts';
+import { reportsDistress } from '../compat/legacy-text.ts';
+import { reportsFailedTerm } from '../failover/new-holder.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { isSilentHolder, type Outage, getOngoingOutage } from './outage.ts';
@@ -29,15 +30,16 @@ export const excuseTexts: Readonly<Record<NonNullable<Outage['excuse']>, string>
   PlannedRestart: 'Its client is in a planned restart, which starts no failover unless it fails.',
 };
 
-/**
- * A guard that is the signer reports a client that loads as down. A report without a code names what
- * an activation waits for.
- */
-const isGettingReady = (report: NodeReport): boolean =>
-  reportsDistress(report, 'Starting') ||
-  reportsDistress(report, 'TowerMissing') ||
-  getDownKind(report) === 'other' ||
-  (parseDistressCode(report) === null && !(report.signing && report.synced));
+/** A guard that is the signer reports a client that loads as down. */
+const isGettingReady = (report: NodeReport, lease: Lease): boolean => {
+  if (reportsFailedTerm(report, lease, { startsWithTerm: true })) return false;
+  return (
+    reportsDistress(report, 'Starting') ||
+    reportsDistress(report, 'TowerMissing') ||
+    reportsDistress(report, 'ValidatorDown') ||
+    !(report.signing && report.synced)
+  );
+};
 
 const isSinceEnrolment = ({ outage, lease, hasSigned, nowMs }: ExcuseFacts): boolean => {
   const enrolledMs = lease.evidence?.atMs ?? -Infinity;
@@ -55,9 +57,10 @@ export const findExcuse = (facts: ExcuseFacts): Pick<Outage, 'excuse' | 'readyin
   if (lease.phase !== 'HELD' || !holder || isSilentHolder(outage, holder, nowMs)) return {};
   if (reportsDistress(holder, 'PlannedRestart')) return { excuse: 'PlannedRestart' };
   if (!isSinceEnrolment(facts)) return {};
-  if (isGettingReady(holder)) return { excuse: 'HandOver', readyingMs: nowMs };
-  if (reportsNodeFault(holder)) return {};
-  // The holder may have become ready just before Watch reached its first verdict.
+  const downKind = getDownKind(holder);
+  if (downKind !== null && downKind !== 'other') return {};
+  if (isGettingReady(holder, lease)) return { excuse: 'HandOver', readyingMs: nowMs };
+  // The holder is ready, or has a fault that may pass. Either may predate Watch's first verdict.
   const readyingMs = facts.isBelowWatermark
     ? nowMs
     : (outage?.readyingMs ?? outage?.beganMs ?? nowMs);
