@@ -1,15 +1,17 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { watchPrincipal } from '../../core/failover/attempts.ts';
 import { hasFailedDuring, isStartedFor } from '../../core/failover/endings.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { getOngoingOutage, getOutagePage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
 
-type Request = Pick<ApprovalRecord, 'validator' | 'execution' | 'purpose'>;
+type Request = Pick<ApprovalRecord, 'validator' | 'execution' | 'purpose'> & Pick<Plan, 'cause'>;
 
 const readPage = async (
   { records: { journal }, approvals }: Pick<Deps, 'records' | 'approvals'>,
-  { validator, execution, purpose }: Request,
+  { validator, execution, purpose, cause }: Request,
   signal: AbortSignal,
 ): Promise<string | undefined> => {
   const [outage, attempts, previous] = await Promise.all([
@@ -17,8 +19,11 @@ const readPage = async (
     journal.readAttempts(validator, signal),
     approvals.findOpen(validator, signal),
   ]);
+  if (!outage) return undefined;
   const own = attempts.find((attempt) => attempt.execution === execution);
-  if (!outage || !own || !isStartedFor(own, outage)) return undefined;
+  // Assess goes on without its journal entry if the table is slow.
+  const isForOutage = own ? isStartedFor(own, outage) : cause.by === watchPrincipal;
+  if (!isForOutage) return undefined;
   const isFirst = (previous?.createdAtMs ?? -Infinity) < outage.beganMs;
   const followsApproval =
     purpose === 'attestation' &&
