@@ -310,7 +310,7 @@ const listNodeFindings = (
   if (node.holder && (isMoving || !lease)) return [];
   if (node.holder && (evaluation.health === 'failing' || lease?.phase !== 'HELD')) {
     if (node.guard !== 'silent' || evaluation.couldMove.answer !== 'no') return [];
-    const text = `The guard of ${name} is silent, and no other node can take over. A fence may have masked it. On ${name}:`;
+    const text = `The guard of ${name} is silent, and no other node can take over. Start the machine if it is down. A fence may have masked the guard. On ${name}:`;
     const command = `sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`;
     return [warn('missing a guard', text, command)];
   }

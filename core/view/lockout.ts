@@ -109,7 +109,7 @@ export const findUnproven = (
   } as const;
   if (report?.writer === undefined) return obstacle;
   const lastResort = {
-    text: `Check in the provider's console that no copy of ${name} runs: if one does, two nodes will sign. Only then, on ${name}:`,
+    text: `Start the machine if it is down. Check in the provider's console that no copy of ${name} runs: if one does, two nodes will sign. Only then, on ${name}:`,
     command: `echo ${report.writer} | sudo tee /var/lib/baton/${validator}/ended && ${getRestartCommand(validator)}`,
   };
   return { ...obstacle, lastResort };

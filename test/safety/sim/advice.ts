@@ -6,7 +6,8 @@ import { describeState, isRecovered, type LivenessRun } from './checks/liveness.
 
 /**
  * An operator who knows only `baton status`, and does what Baton prints as the next step. They repair
- * no machine, and state only what is true. Wherever a node works, the validator must sign again.
+ * no machine, start only one that they have switched off, and state only what is true. Wherever a node
+ * works, the validator must sign again.
  */
 
 const maxAdviceMs = 600_000;

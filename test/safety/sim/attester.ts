@@ -39,8 +39,12 @@ export const runFenceCommand = (
   runDocument(machine, 'baton-fence', { Validator: validator, Term: term }, end);
 };
 
+/** Nothing is wrong with these machines, so the operator can switch them on again. */
+export const switchedOff = new WeakSet<Machine>();
+
 export const followRequest: Attester = (machine, request, attest) => {
   const powerOff = (): void => {
+    if (machine.up) switchedOff.add(machine);
     if (machine.power !== 'stopped') machine.pullPlug();
     attest('off');
   };

@@ -74,6 +74,8 @@ test.each([
   ['the same, after other faults', 7_300_063],
   ['the advice names a way out if no fence works on a holder whose client is dead', 261_231_084],
   ['a write that the network delays may take a term after the breaker has opened', 7_300_048],
+  ['the advice starts the only node, which was switched off for an attestation', 270_102_642],
+  ['an incident stays open after a denial, if Assess could not record its attempt', 270_102_671],
 ])('%s', async (_, seed) => {
   expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
 });
