@@ -84,13 +84,16 @@ const sideEffects: readonly Concern[] = [
   'affected by a faulty companion service',
 ];
 
-/** After a denial, operators know that the validator stays down, so its incident does not escalate. */
+/**
+ * After a denial, operators know that the validator stays down, so its incident does not escalate:
+ * a pager merges this notice into the request's alert. If the request had an alert of its own, the
+ * denial has closed that, and this notice opens the incident.
+ */
 const joinOutage = ({ status, outage }: Pageable, concern: Concern): Partial<Notice> => {
   const isDown = status.remarks.some((finding) => downConcerns.includes(finding.concern));
   if (!outage || !isDown || ![...downConcerns, ...sideEffects].includes(concern)) return {};
-  return outage.isDenied && concern !== 'kept down'
-    ? { page: outage.page, stage: outageStages.approval, severity: 'warning' }
-    : { page: outage.page, stage: outageStages.failing };
+  const isKnown = outage.isDenied && concern !== 'kept down';
+  return { page: outage.page, stage: isKnown ? outageStages.approval : outageStages.failing };
 };
 
 const buildPage = (

@@ -76,6 +76,7 @@ test.each([
   ['a write that the network delays may take a term after the breaker has opened', 7_300_048],
   ['the advice starts the only node, which was switched off for an attestation', 270_102_642],
   ['an incident stays open after a denial, if Assess could not record its attempt', 270_102_671],
+  ['the same, if the request came before Watch had recorded the outage', 270_103_547],
 ])('%s', async (_, seed) => {
   expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
 });

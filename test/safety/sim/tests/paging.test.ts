@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { Journal } from '../../../../adapters/aws/stores/journal.ts';
 import { submitDecision } from '../../../../cli/operations/move/decision.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
@@ -110,7 +111,7 @@ test.each<[string, UnattendedOptions, (world: World) => void, pages: number]>([
   expect(world.notices).toMatchSnapshot();
 });
 
-test('a denial pages nobody again, and the incident closes when the holder is repaired', async () => {
+const denyAndRepair = async (): Promise<World> => {
   const world = await start({ mode: 'approve' });
   Object.assign(world.scenario, { approveAfterMs: 1e9 });
   world.machine(amber).killNode(170_000);
@@ -125,7 +126,21 @@ test('a denial pages nobody again, and the incident closes when the holder is re
   const denied = submitDecision(world.operators.createContext(alex), request.validator, decision);
   await advance(world, 240_000);
   await denied;
+  return world;
+};
+
+test('a denial pages nobody again, and the incident closes when the holder is repaired', async () => {
+  const world = await denyAndRepair();
   const { paged, pagerduty } = (await forward(world)).receivers;
   expect([paged.pagerduty.length, pagerduty.size]).toEqual([1, 0]);
   expect(world.notices).toMatchSnapshot();
+});
+
+test('the same holds if Assess could not record its attempt', async () => {
+  const write = vi
+    .spyOn(Journal.prototype, 'recordAttempt')
+    .mockRejectedValueOnce(new Error('slow'));
+  onTestFinished(() => write.mockRestore());
+  const { paged, pagerduty } = (await forward(await denyAndRepair())).receivers;
+  expect([paged.pagerduty.length, pagerduty.size]).toEqual([1, 0]);
 });
