@@ -405,7 +405,8 @@ export const listFindings = (
   }
   // Only Assess checks which table each guard uses.
   const lastEnd = snapshot.attempts[0]?.end;
-  if (main?.concern === 'kept down' && lastEnd?.code === 'TableReplaced') {
+  const isDown = main?.concern === 'kept down' || main?.concern === 'down';
+  if (isDown && lastEnd?.code === 'TableReplaced' && main.command !== lastEnd.next) {
     all.push(warn('in a restored table', lastEnd.what, lastEnd.next));
   }
   if (frozen && !all.some(({ command }) => command === 'baton breaker')) {

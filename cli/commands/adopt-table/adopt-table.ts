@@ -295,13 +295,14 @@ const buildStatus = (
   };
 };
 
-/** A fence from after the backup may have masked the guard, and this table does not know of it. */
+/** A fence from after the backup may have masked both units, and this table does not know of it. */
 const adviseMissing = ({ validator, nodes }: AdoptionStatus, file: string): string[] => {
   const name = findMissing(nodes);
   if (name === undefined) return [];
   const unit = `baton-guard@${validator}.service`;
   return [
     `    on ${name}: sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`,
+    `    on ${name}: if the client's unit is masked too, restore it as after a quarantine (docs/runbooks/StandbyNotReady.md)`,
     `    only if it can never start again: baton adopt-table ${file} --without ${name}`,
   ];
 };

@@ -120,6 +120,11 @@ const runOnNode = (desk: Desk, { command, text }: Step): void => {
   const writer = /^echo (\w+) \| sudo tee \S+\/ended$/.exec(command)?.[1];
   if (writer !== undefined) machine.disk.put(statementFile, writer);
   if (/systemctl unmask .*baton-guard@/.test(command)) machine.guardMasked = false;
+  // That runbook unmasks the client's unit, and starts it.
+  if (command.includes('StandbyNotReady.md') && machine.nodeMasked) {
+    machine.nodeMasked = false;
+    machine.startNode();
+  }
   if (command.includes('systemctl restart baton-guard@')) machine.killGuard();
 };
 

@@ -77,6 +77,7 @@ test.each([
   ['the advice starts the only node, which was switched off for an attestation', 270_102_642],
   ['an incident stays open after a denial, if Assess could not record its attempt', 270_102_671],
   ['the same, if the request came before Watch had recorded the outage', 270_103_547],
+  ['the advice undoes a fence that a restored table does not know of', 270_104_632],
 ])('%s', async (_, seed) => {
   expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
 });
