@@ -1,6 +1,6 @@
 import { getDownKind } from '../compat/down-kind.ts';
 import { reportsDistress } from '../compat/legacy-text.ts';
-import { reportsFailedTerm } from '../failover/new-holder.ts';
+import { reportsFailedTerm } from './new-holder.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { isSilentHolder, type Outage, getOngoingOutage } from './outage.ts';

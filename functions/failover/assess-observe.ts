@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { reportsFailedTerm } from '../../core/failover/new-holder.ts';
+import { reportsFailedTerm } from '../../core/watch/new-holder.ts';
 import type { PlacementFacts } from '../../core/failover/placement/placement.ts';
 import { isStillPlanned } from '../../core/failover/requests/planned-move.ts';
 import { estimateHead, getReadiness, moveKinds } from '../../core/failover/readiness/standby.ts';

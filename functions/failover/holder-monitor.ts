@@ -4,7 +4,7 @@ import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { isContinued } from '../../core/failover/continuation.ts';
 import { hasSameHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
-import { reportsFailedTerm } from '../../core/failover/new-holder.ts';
+import { reportsFailedTerm } from '../../core/watch/new-holder.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
