@@ -59,7 +59,8 @@ test.each([
   writeFileSync(join(dir, 'systemd-notify'), script);
   const notify = new ServiceNotify();
   const feed = (): void => {
-    notify.send('WATCHDOG=1');
+    // A further message would write to the folder while it is being removed.
+    if (!existsSync(join(dir, 'told'))) notify.send('WATCHDOG=1');
     expect(readFileSync(join(dir, 'told'), 'utf8')).toBe(`--pid=${process.pid} WATCHDOG=1\n`);
   };
   await vi.waitFor(feed, { timeout: 10_000, interval: 200 });
