@@ -14,7 +14,8 @@ Usage: install.sh --validator ID --config FILE --unit NAME.service [--socket PAT
        install.sh --validator ID --unit NAME.service --hand-over [--key-file PATH]... [--state FILE] [--home DIR]
        install.sh --validator ID --unit NAME.service --hand-back [--key-file FILE] [--state FILE] [--home DIR]
        install.sh --validator ID --unit NAME.service --verify
-       install.sh --validator ID --unit NAME.service --rollback
+       install.sh --validator ID --unit NAME.service --rollback [--force]
+       install.sh --validator ID --unit NAME.service --check-release DIR --config FILE
        install.sh --validator ID --unit NAME.service --uninstall
 
 Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
@@ -34,7 +35,10 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --home DIR         the client's home or data folder, if its unit does not show it
   --sums SHA256      the checksum of SHA256SUMS, as `npm run bundle:guard` printed it
   --verify           change nothing, and exit with 3 if the installation is incomplete. Installing again repairs it
-  --rollback         return to the previous release and its configuration
+  --rollback         return to the previous release and its configuration; refused if that guard could not open the present term
+  --force            roll back without that check, although the validator may stop signing
+  --check-release DIR
+                     change nothing, and make that check for the older release in DIR, before you run its installer
   --uninstall        stop and mask the validator, then remove its guard and list what remains.
                      A validator that has its own key keeps running, and so does a standby that never had the key
 TEXT
@@ -42,7 +46,7 @@ TEXT
 fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-2}"; }
 log() { printf '%s\n' "$1"; }
 
-validator='' config='' unit='' socket='' sums='' state='' node_home='' stop='' act=install
+validator='' config='' unit='' socket='' sums='' state='' node_home='' stop='' force='' other_release='' act=install
 # The install document sets SSM_Job. An older one passes no option, and must stop no validator either.
 keep_running=${SSM_Job:+yes}
 key_files='' # one path a line
@@ -63,6 +67,8 @@ while [ $# -gt 0 ]; do
     --hand-back) act=back; shift ;;
     --verify) act=verify; shift ;;
     --rollback) act=rollback; shift ;;
+    --force) force=yes; shift ;;
+    --check-release) act=check-release other_release=${2:-}; shift 2 ;;
     --uninstall) act=uninstall; shift ;;
     --help) usage; exit 0 ;;
     *) usage >&2; fail "unknown option $1" ;;
@@ -176,13 +182,16 @@ remove_guard_files() {
 
 remove_releases() {
   rm -f "$switch_file"
-  # The install document's checksum of the client (infra/scripts/install.sh).
-  if [ -f "$home/client" ] && [ "$(grep -acvxE '[0-9a-f]{64}' "$home/client")" = 0 ]; then rm -f "$home/client"; fi
+  # The install document's checksum of the client (infra/scripts/install.sh). One without the prefix
+  # looks like a raw key, so it stays.
+  for entry in "$home/client" "$home/client.mark"; do
+    if [ -f "$entry" ] && [ -s "$entry" ] && [ "$(grep -acvxE 'baton-client=[0-9a-f]*' "$entry")" = 0 ]; then rm -f "$entry"; fi
+  done
   for entry in current current.new previous previous.new; do
     [ ! -L "$home/$entry" ] || rm -f "$home/$entry"
   done
   for entry in "$home"/$any_release "$home"/.$any_release.new; do rm -rf "$entry"; done
-  [ ! -d "$home" ] || rmdir "$home" 2>/dev/null || log "Warning: $home has files that Baton did not install, so it was kept."
+  [ ! -d "$home" ] || rmdir "$home" 2>/dev/null || log "Warning: $home has files that may not be Baton's, so it was kept."
 }
 
 # Makes a harmless admin call to the client, from a temporary unit with the settings of the guard's
@@ -324,7 +333,7 @@ if [ "$act" != install ] || [ -d "$state_dir" ]; then
 fi
 
 # Runs with the guard's environment, which decides how it reaches AWS.
-run_hand() ( # ARGUMENT...
+run_guard() ( # ARGUMENT...
   set -a
   # shellcheck disable=SC1090
   [ ! -r "$proxy_file" ] || . "$proxy_file"
@@ -332,8 +341,34 @@ run_hand() ( # ARGUMENT...
   for entry in $(systemctl show-environment) $(show "$guard" Environment); do
     case "$entry" in AWS_*=*) export "${entry?}" ;; esac
   done
-  exec "$home/current/run" --config "/etc/baton/$validator.json" --hand "$@"
+  exec "$home/current/run" --config "/etc/baton/$validator.json" "$@"
 )
+run_hand() { run_guard --hand "$@"; } # ARGUMENT...
+
+# Releases before 0.5.0 cannot open every term (guard/install/rollback.ts).
+opens_every_term() { ! grep -Eqs '^version=0\.[1-4]\.' "$1/VERSION"; } # FOLDER
+# Returns 4 if that release could not sign in place of the current one, and 1 if that is unknown.
+check_release() { # FOLDER CONFIG
+  if [ "$keeps_key" = yes ] || opens_every_term "$1" || ! opens_every_term "$home/current"; then return 0; fi
+  run_guard --check-rollback "$2"
+}
+require_opens_term() { # FOLDER CONFIG
+  if check_release "$1" "$2" >&2; then return 0; else status=$?; fi
+  [ "$status" != 4 ] || fail 'nothing was changed' 4
+  unchecked='could not check whether the older guard can open the present term'
+  # A rollback is the remedy for a guard that does not run.
+  [ "$(show "$guard" ActiveState)" != active ] ||
+    fail "$unchecked, so nothing was changed. Run this again when the guard reaches AWS. On a standby, --rollback --force is safe" 4
+  log "Warning: $unchecked. See: baton status $validator"
+}
+if [ "$act" = check-release ]; then
+  [ -r "$other_release/VERSION" ] || fail "--check-release is '$other_release': expected a release's folder, with its VERSION"
+  [ -r "$config" ] || fail "--config '$config' cannot be read"
+  require_opens_term "$other_release" "$config"
+  log "You can install the release in $other_release."
+  exit 0
+fi
+
 with_places() { # COMMAND...
   while IFS= read -r entry; do [ -z "$entry" ] || set -- "$@" --key-file "$entry"; done <<KEYS
 $key_files
@@ -469,6 +504,7 @@ if [ "$act" = rollback ]; then
   (cd "$home/$before" && sha256sum -c --quiet --strict SHA256SUMS) || fail "the files of release $before have changed since it was installed"
   is_node_intact "$home/$before" || fail "the Node of release $before has changed since it was installed"
   "$home/$before/run" --check-config "$home/$before/installed/guard.json" >/dev/null || fail "the guard of release $before would not run here"
+  [ -n "$force" ] || require_opens_term "$home/$before" "$home/$before/installed/guard.json"
   stop_for "$now" "$before" || fail "$unit or $guard did not stop, so nothing was changed" 3
   log "$before $now" >"$switch_file"
   switch_to "$before"
@@ -667,11 +703,15 @@ roll_back() { # REASON
     fail "the guard of $validator is not running, and $unit stays down. See: journalctl -u $guard" 3
   fi
   stop_for "$release" "$replaced" || true
+  # Even a guard that cannot open its term can give it up, which a failover needs.
+  outlook='and resumes when it has read the lease'
+  check_release "$home/$replaced" "$home/$replaced/installed/guard.json" >&2 ||
+    outlook="but may be unable to open the present term. If baton status $validator shows that, install again or run: baton failover $validator"
   log "$replaced $replaced" >"$switch_file"
   switch_to "$replaced"
   start_guard || fail "the previous release ($replaced) does not start either; $unit stays down. See: journalctl -u $guard" 3
   rm -f "$switch_file"
-  fail "rolled back to release $replaced: its guard runs, and resumes when it has read the lease" 3
+  fail "rolled back to release $replaced: its guard runs, $outlook" 3
 }
 stop_for "$now" "$release" || fail "$unit or $guard did not stop, so release $now stays installed" 3
 if [ -n "$(planned newMarker)" ] && [ ! -e "$marker" ]; then

@@ -20,6 +20,7 @@ import { limitHeapGrowth } from '../adapters/os/heap.ts';
 import { setUpNetwork } from '../adapters/os/network.ts';
 import { runHandCommand } from './hand-over/command.ts';
 import { runDiscovery } from './discovery/discover.ts';
+import { runRollbackCheck } from './install/rollback.ts';
 import { runListener } from './reporting/listener.ts';
 import { hashSettings } from '../core/guard/setting-hashes.ts';
 import { lockGuard } from './lock.ts';
@@ -57,6 +58,7 @@ const main = async (): Promise<void> => {
     restart: { type: 'string' },
     discover: { type: 'string' },
     'check-unit': { type: 'string' },
+    'check-rollback': { type: 'string' },
     'stop-unit': { type: 'string' },
     'stop-companions': { type: 'string' },
     'hash-settings': { type: 'boolean' },
@@ -89,6 +91,9 @@ const main = async (): Promise<void> => {
   if (values['hash-settings']) {
     process.stdout.write(`${hashSettings(config)}\n`);
     return;
+  }
+  if (values['check-rollback'] !== undefined) {
+    process.exit(await runRollbackCheck(config, values['check-rollback']));
   }
   if (values.hand !== undefined) {
     // A lost SSH connection closes the output, and must not leave a hand-over halfway.

@@ -1,23 +1,28 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { Keys } from '../../adapters/aws/kms/keys.ts';
+import { itemKeys, putItem } from '../../adapters/aws/stores/items.ts';
+import { MemberStore } from '../../adapters/aws/stores/members.ts';
 import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { joinBatches } from '../../adapters/aws/stores/vault-batches.ts';
 import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { hashKeySet } from '../../chains/ethereum/keys/key-set.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { NotReadyError } from '../../core/guard/distress.ts';
+import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { parseLeaseBox } from '../../core/safety/term-keys.ts';
 import { sealForNode } from '../../functions/queries/seal-for-node.ts';
 import { callKms, createKms } from '../../test/safety/sim/cloud/kms.ts';
 import { Table } from '../../test/safety/sim/cloud/table.ts';
 import { chainRoot } from '../../test/support/chains/ethereum.ts';
-import { amber, makeConfig, robin, t, v } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, makeLease, robin, t, v } from '../../test/support/core.ts';
 import { makeGuardConfig } from '../../test/support/guard/guard-harness.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { loadGuardConfig } from '../config/config.ts';
+import { findRollbackProblem } from '../install/rollback.ts';
+import { persistTerm } from '../state/term-file.ts';
 import { IdentityFollower } from './identity-follower.ts';
 
 const allKeys = Array.from({ length: 1_000 }, (_, index) => `0x${String(index).padStart(96, '0')}`);
@@ -40,7 +45,8 @@ const setUp = (publicKeys = [first], settings = {}) => {
   const request = vi.fn((action: string, input: never) =>
     table.handle(action, input, 'test', null),
   );
-  const records = createRecords({ client: toClient(request), table: 'baton' });
+  const connection = { client: toClient(request), table: 'baton' };
+  const records = createRecords(connection);
   const kms = createKms({ seed: 1, keyId: 'k', custodian: robin });
   const openKeys = (arn: string) =>
     new Keys({ client: toClient((action, input) => callKms(kms, action, input, arn)), keyId: 'k' });
@@ -64,6 +70,11 @@ const setUp = (publicKeys = [first], settings = {}) => {
     restartGuard,
     stateDir,
     install,
+    connection,
+    checkRollback: async () =>
+      (await findRollbackProblem(loadGuardConfig(file), file, () => connection))?.code,
+    /** All that a guard before 0.5.0 does. */
+    openAsOldGuard: (sealed: Sealed) => openKeys(node.principal).open({ sealed, validator: v }),
     readChain: () => loadGuardConfig(file).chain,
     start: () =>
       new IdentityFollower({
@@ -187,4 +198,61 @@ test('a damaged record of the identity keeps the guard from starting', () => {
   const { stateDir, readChain } = setUp();
   writeFileSync(join(stateDir, 'identity.json'), '{');
   expect(readChain).toThrow(expect.objectContaining({ code: 'GuardRefused' }));
+});
+
+describe('a rollback to a guard that does not follow', () => {
+  const storeLease = ({ connection }: ReturnType<typeof setUp>, changes: Partial<Lease>) =>
+    putItem(connection, itemKeys.lease(v), makeLease(changes), null);
+
+  test.each([
+    ['22 keys', [allKeys.slice(0, 22)], true, true],
+    ['23 keys', [allKeys.slice(0, 23)], true, false],
+    ['two batches', [[first], [second]], true, false],
+    ['1,000 keys that were moved back to an older guard', [allKeys], false, true],
+  ])('is refused exactly if it cannot open the term: %s', async (_, groups, follows, opens) => {
+    const node = setUp(groups.flat());
+    const { sealed } = await node.release(await node.seal(...groups), 1, follows);
+    expect(await node.openAsOldGuard(sealed).then(Boolean, () => false)).toBe(opens);
+    await storeLease(node, { sealed });
+    expect(await node.checkRollback()).toBe(opens ? undefined : 'TermUnopenable');
+    await storeLease(node, { sealed: { ...sealed, node: birch }, holder: birch, candidate: birch });
+    expect(await node.checkRollback()).toBe(opens ? undefined : 'MayHaveBatches');
+  });
+
+  test('is refused for an active-active member until it is removed', async () => {
+    const node = setUp([first, second]);
+    node.install({ custody: 'gate' });
+    const { sealed } = await node.release(await node.seal([first], [second]), 1);
+    const members = new MemberStore(node.connection);
+    const member = { ...recipient, version: 1, sealed, by: robin, atMs: 0 };
+    await members.write(member, null);
+    expect(await node.checkRollback()).toBe('TermUnopenable');
+    await members.write({ ...member, version: 2, sealed: null }, 1);
+    expect(await node.checkRollback()).toBeUndefined();
+  });
+
+  test('waits for a move to this node', async () => {
+    const node = setUp();
+    await storeLease(node, { phase: 'FENCING', term: t(2), holder: birch, candidate: amber });
+    expect(await node.checkRollback()).toBe('MoveUnderWay');
+  });
+
+  test('is refused until its file has the keys that were followed', async () => {
+    const node = setUp();
+    await node.records.writeIdentity(recipient, { publicKeys: [second] });
+    const follower = node.start();
+    await poll(follower, '1');
+    follower.onDemoted();
+    expect(await node.checkRollback()).toBe('FileOutdated');
+    node.install({ chain: node.readChain() });
+    expect(await node.checkRollback()).toBeUndefined();
+  });
+
+  test('needs the table only on a node that has had a term', async () => {
+    const node = setUp();
+    node.request.mockImplementation(() => expect.unreachable());
+    expect(await node.checkRollback()).toBeUndefined();
+    persistTerm(node.stateDir, t(1));
+    await expect(node.checkRollback()).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+  });
 });

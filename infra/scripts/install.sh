@@ -62,6 +62,10 @@ install_guard() {
     sed -E "s|(\"build\"[[:space:]]*:[[:space:]]*\")[^\"]*|\\1$(job build)|" "$config" >"$work/config"
   fi
   spare_holder
+  # An older release's installer does not know what its guard cannot open.
+  if grep -qs act=check-release "$home/current/install.sh" && ! grep -q act=check-release "$work/release/install.sh"; then
+    try sh "$home/current/install.sh" --validator "$SSM_Validator" --unit "$unit" --check-release "$work/release" --config "$work/config"
+  fi
   if [ "$(job bind)" = yes ]; then set -- --stop; else set --; fi
   try sh "$work/release/install.sh" --validator "$SSM_Validator" --config "$work/config" --unit "$unit" "$@"
   read_warning
@@ -71,15 +75,27 @@ install_guard() {
   done
 }
 
-# The checksum of the installed client. Anything else of that name is the operator's.
-has_client_mark() { [ -f "$home/client" ] && [ "$(grep -acvxE '[0-9a-f]{64}' "$home/client")" = 0 ]; }
+# The mark has the checksum of the installed client. Before 0.6.0 it had no prefix, and such a file
+# looks like a raw key. So it is neither changed nor reported, and the new mark goes beside it.
+has_only() { [ -f "$1" ] && [ "$(grep -acvxE "$2" "$1")" = 0 ]; } # FILE PATTERN
+mark_file="$home/client"
+if [ -e "$mark_file.mark" ] || has_only "$mark_file" '[0-9a-f]{64}'; then mark_file="$mark_file.mark"; fi
+has_client_mark() { has_only "$mark_file" 'baton-client=[0-9a-f]*'; }
+write_client_mark() { printf 'baton-client=%s\n' "$1" >"$mark_file"; } # CHECKSUM
+read_client_mark() {
+  if has_client_mark; then
+    sed -n '1s/^baton-client=//p' "$mark_file"
+  elif grep -qsxF -e "$(job clientMark)" "$home/client"; then
+    job clientMark
+  fi
+}
 
 install_client() {
-  [ ! -e "$home/client" ] || has_client_mark || refuse "Baton did not create $home/client, and needs that name: move it elsewhere"
+  [ ! -e "$mark_file" ] || has_client_mark || refuse "Baton did not create $mark_file, and needs that name: move it elsewhere"
   package=$(job clientPackage)
   [ -n "$package" ] || fetch client
   spare_holder
-  rm -f "$home/client"
+  write_client_mark ''
   if [ -z "$package" ]; then
     # As the owner of its folder: root must not write through a link that a user has put there.
     # shellcheck disable=SC2016
@@ -94,7 +110,7 @@ install_client() {
   try systemctl daemon-reload
   # Only a unit that runs: starting one is the guard's decision.
   try systemctl try-restart "$unit"
-  job clientMark >"$home/client"
+  write_client_mark "$(job clientMark)"
 }
 
 # The client is its user's program, so root does not run it.
@@ -131,10 +147,10 @@ release=$(sum_of "$home/current/SHA256SUMS")
 if grep -qs act=verify "$home/current/install.sh"; then
   sh "$home/current/install.sh" --validator "$SSM_Validator" --unit "$unit" --verify >/dev/null 2>&1 || release=incomplete
 fi
-version='' mark='' settings=''
+version='' settings=''
 [ "$(job settings)" != yes ] || settings=$("$home/current/run" --config "$config" --hash-settings 2>/dev/null | tr -cd '[:alnum:].:,')
 [ -z "$client" ] || version=$(client_version)
-! has_client_mark || mark=$(tr -cd 'a-f0-9' <"$home/client")
+mark=$(read_client_mark)
 printf '{"baton":"install","nonce":"%s","arch":"%s","hasNode":%s,"isNodeShared":%s,"release":"%s","config":"%s","settings":"%s","guard":"%s","unit":"%s","clientVersion":"%s","clientMark":"%s","warning":"%s","ok":true}\n' \
   "$SSM_Nonce" "$(uname -m)" "$has_node" "$is_shared" "$release" "$(sum_of "$config")" "$settings" \
   "$(state_of "baton-guard@$SSM_Validator.service")" "$(state_of "$unit")" "$version" "$mark" "$warning"

@@ -2,8 +2,10 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { KeyRecord } from '../../chains/polkadot/node/key-record.ts';
+import { listOutdatedFields } from '../../chains/polkadot/node/outdated-fields.ts';
 import type { StashKeys } from '../../chains/polkadot/protocol/stash-keys.ts';
 import { epochMs } from '../../core/safety/time.ts';
+import { makeGuardConfig } from '../support/guard/guard-harness.ts';
 import { tempDirForTest } from '../support/temp-dir.ts';
 import { releasedTree } from './tree.ts';
 
@@ -86,4 +88,20 @@ test.each<[Step[], 'at once' | 'after finality' | 'as the holder']>([
 test('a standby of one stash is not known as a standby of another', () => {
   steps.unregistered();
   expect(open('0x34').role).toBeNull();
+});
+
+test("a rotation outdates the old guard's file", async () => {
+  const toKey = (byte: string): string => `0x${byte.repeat(32)}`;
+  const [stash, babeKey] = [toKey('12'), toKey('01')];
+  const sessionKeys = `${babeKey}${'03'.repeat(32)}`;
+  const config = makeGuardConfig({
+    chain: { kind: 'polkadot', stash, babeKey, sessionKeys, rpc: 'http://127.0.0.1:9944' },
+    paths: { keyDir: '/k', stateDir },
+  });
+  const signWith = (name: string): void =>
+    open(stash).onAnswer(chainWith(name), new Set([name]), true);
+  signWith(`babe:${babeKey}`);
+  expect(await listOutdatedFields(config)).toEqual([]);
+  signWith(`babe:${toKey('02')}`);
+  expect(await listOutdatedFields(config)).toEqual(['sessionKeys', 'babeKey']);
 });

@@ -19,6 +19,8 @@ export interface NodeCode {
   readonly clientCheck?: () => Promise<ClientCheck>;
   /** Recognizes the client for `baton protect`, which otherwise asks for its unit and settings. */
   readonly discovery?: () => Promise<DiscoverClient>;
+  /** Before a rollback: the fields of `chain` that only an older guard reads, and that are wrong. */
+  readonly listOutdatedFields?: (config: DriverOptions['config']) => Promise<string[]>;
   readonly handOver: HandOverRules;
   /**
    * Whether a throwaway key gives a right signature, through the code that signs with a real key or

@@ -5,5 +5,7 @@ export const polkadotNodeCode: NodeCode = {
   driver: async () => (await import('./driver.ts')).createDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   discovery: async () => (await import('./discovery.ts')).discoverClient,
+  listOutdatedFields: async (config) =>
+    (await import('./outdated-fields.ts')).listOutdatedFields(config),
   handOver: polkadotHandOver,
 };

@@ -113,6 +113,11 @@ export class KeyRecord {
     return Object.keys(this.#stored?.keys ?? {});
   }
 
+  /** The registered keys that this node has. */
+  get ownNames(): KeyName[] {
+    return this.names.filter((name) => this.#stored?.keys[name] !== 'absent');
+  }
+
   #isYoungerThan(lengthMs: number): boolean {
     const seenMs = this.#stored?.seenMs ?? 0;
     const ageMs = this.#clock.epochMs() - seenMs;

@@ -129,7 +129,7 @@ export const createRollActions = (
     const installed = await runJob(
       admin,
       { config, node },
-      { act: 'look', clientPath: client?.path },
+      { act: 'look', clientPath: client?.path, clientMark: client?.checksum },
     );
     if (installed.release === '') {
       throw upgradeStopped(

@@ -5,21 +5,23 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /**
- * The guard's own Node, through whole runs of the installer. Its absolute paths are moved into the
- * test's folder, and shell scripts stand in for systemd, Node and the guard.
+ * The guard's Node, rollbacks and the client's mark, through whole runs of the installer. Its
+ * absolute paths are moved into the test's folder, and shell scripts stand in for systemd,
+ * Node and the guard.
  */
 
 const guardFolder = join(import.meta.dirname, '..', '..', '..', 'guard');
 const home = 'opt/baton/hub-1';
 const target = '--validator hub-1 --unit gaiad.service';
+const rawKey = '0a'.repeat(32);
 /** The PATH has only these, so that it has no other Node. */
 const tools =
-  'awk basename cat chmod cut dirname find flock grep head install ln ls mkdir mv readlink rm rmdir sed sh sha256sum stat tr uname';
+  'awk base64 basename cat chmod cut dirname find flock grep head install ln ls mkdir mv readlink rm rmdir sed sh sha256sum stat tail tar gzip timeout tr uname';
 
 const guard = `case "$1" in
   --write-units) for name in guard.service validator.conf facts.env; do printf '%s\\n' "$4" VALIDATOR_UNIT=gaiad.service >"$2/installed/$name"; done ;;
   --check-unit) ;;
-  --config) [ "$4" != release ] ;;
+  --config) [ "$3" != --check-rollback ] || exit "$(cat "$ROOT/verdict")"; [ "$4" != release ] ;;
   *) printf '%s\\n' validator=hub-1 unit=gaiad.service kind=cometbft client=guard "keyDir=$ROOT/run/baton/hub-1" "stateDir=$ROOT/var/lib/baton/hub-1" ;;
 esac`;
 
@@ -59,6 +61,26 @@ const install = (config: number): string =>
   sh(`echo ${config} >config; sh dist/install.sh ${target} --config config`);
 const readVersion = (): string => sh(`${home}/current/node --version`);
 
+const readWithMovedPaths = (file: string): string =>
+  readFileSync(join(guardFolder, file), 'utf8').replaceAll(
+    /(?<=[ "'=^>])\/(etc|opt|run|usr|var)\//g,
+    `${dir}$&`,
+  );
+
+const setVersion = (version: string): string =>
+  sh(`cd dist; echo version=${version} >VERSION; sha256sum *.* VERSION systemd/* >SHA256SUMS`);
+
+/** Runs the install document. Its downloads are files in the test's folder. */
+const runJob = (job: Record<string, string>, exitCode = 0): unknown => {
+  writeFileSync(join(dir, 'document.sh'), readWithMovedPaths('../infra/scripts/install.sh'));
+  writeProgram('curl', `for to; do :; done; cat "$(cut -d '"' -f 2)" >"$to"`);
+  const lines = Object.entries(job).map(([name, value]) => `${name}=${value}\n`);
+  const encoded = Buffer.from(lines.join('')).toString('base64');
+  return JSON.parse(
+    sh(`SSM_Validator=hub-1 SSM_Nonce=1 SSM_Job=${encoded} sh document.sh`, { exitCode }),
+  );
+};
+
 beforeEach(() => {
   dir = tempDirForTest('install-node-');
   mkdirSync(join(dir, 'bin'));
@@ -68,11 +90,13 @@ beforeEach(() => {
   writeProgram('systemctl', systemctl);
   writeNode('v24.0.0');
   cpSync(join(guardFolder, 'systemd'), join(dir, 'dist/systemd'), { recursive: true });
-  const installer = readFileSync(join(guardFolder, 'install.sh'), 'utf8');
-  const moved = installer.replaceAll(/(?<=[ "'=^])\/(etc|opt|run|usr|var)\//g, `${dir}$&`);
-  const files = { 'install.sh': moved, 'guard.mjs': guard, 'fence.sh': '#', VERSION: '' };
+  const files = {
+    'install.sh': readWithMovedPaths('install.sh'),
+    'guard.mjs': guard,
+    'fence.sh': '#',
+  };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, 'dist', name), text);
-  sh(`cd dist; sha256sum ${Object.keys(files).join(' ')} systemd/* >SHA256SUMS`);
+  setVersion('0.6.0');
 });
 
 test("a guard restarts, upgrades and rolls back without the system's Node", () => {
@@ -108,7 +132,7 @@ describe.each([
   const setUp = (): void => {
     install(1);
     install(2);
-    sh(`echo ${'0a'.repeat(32)} >${home}/client; mkdir -p var/lib/baton/hub-1; ${prepare}`);
+    sh(`echo baton-client=${rawKey} >${home}/client; mkdir -p var/lib/baton/hub-1; ${prepare}`);
     // What interrupted installations leave.
     sh(`cd ${home}; mkdir .0123456789ab.new; ln -s 0123456789ab current.new; : >.switch`);
   };
@@ -117,6 +141,13 @@ describe.each([
     setUp();
     uninstall();
     sh(`test ! -e ${home}`);
+  });
+
+  test('keeps a mark without a prefix, which could be a key', () => {
+    setUp();
+    sh(`cd ${home}; mv client client.mark; echo ${rawKey} >client`);
+    uninstall();
+    expect(sh(`cd ${home}; ls -A; cat client`)).toBe(`client\n${rawKey}`);
   });
 
   test("keeps an operator's files, and names their folder", () => {
@@ -149,4 +180,84 @@ test("a Node that needs its distribution's libraries is used in place, with a wa
   writeProgram('ldd', 'echo libnode.so.127');
   expect(install(1)).toMatch(/^Warning: /);
   sh(`test ! -e ${home}/current/node`);
+});
+
+describe('going back to an older release', () => {
+  const verdicts = { opens: 0, unknown: 1, closed: 4 };
+  const readInstalled = (): string => sh('cat etc/baton/hub-1.json');
+
+  test.each([
+    ['0.1.0', 'closed', 'active', '', 4],
+    ['0.3.0', 'closed', 'active', '', 4],
+    ['0.4.0', 'closed', 'active', '', 4],
+    ['0.4.0', 'closed', 'failed', '', 4],
+    ['0.4.0', 'opens', 'active', '', 0],
+    ['0.4.0', 'unknown', 'active', '', 4],
+    ['0.4.0', 'unknown', 'active', '--force', 0],
+    ['0.4.0', 'unknown', 'failed', '', 0],
+    ['0.5.0', 'unknown', 'active', '', 0],
+    ['0.10.0', 'unknown', 'active', '', 0],
+  ] as const)('%s, term %s, guard %s %s: exit code %i', (...row) => {
+    const [version, verdict, state, flags, exitCode] = row;
+    setVersion(version);
+    install(1);
+    setVersion('0.11.0');
+    install(2);
+    sh(`echo ${verdicts[verdict]} >verdict; echo ${state} >state`);
+    sh(`${home}/current/install.sh ${target} --rollback ${flags}`, { exitCode });
+    expect([readInstalled(), sh('cat state')]).toEqual(
+      exitCode === 0 ? ['1', 'active'] : ['2', state],
+    );
+  });
+
+  test.each(['opens', 'closed'] as const)(
+    'a failed upgrade restores a guard: term %s',
+    (verdict) => {
+      setVersion('0.4.0');
+      install(1);
+      sh(`echo '; [ $# != 0 ]' >>dist/guard.mjs; echo ${verdicts[verdict]} >verdict`);
+      setVersion('0.6.0');
+      const output = sh(`sh dist/install.sh ${target} --config config 2>&1`, { exitCode: 3 });
+      expect(sh(`cat ${home}/current/VERSION state`)).toBe('version=0.4.0\nactive');
+      expect(output.includes('baton failover hub-1')).toBe(verdict === 'closed');
+    },
+  );
+
+  test.each([
+    ['opens', 0, 'older'],
+    ['closed', 1, '1'],
+  ] as const)('the install document checks first: term %s', (verdict, exitCode, installed) => {
+    install(1);
+    setVersion('0.4.0');
+    sh(`echo 'echo older >etc/baton/hub-1.json' >dist/install.sh; tar -czf old.tgz -C dist .`);
+    sh(`echo ${verdicts[verdict]} >verdict`);
+    const guardSum = sh('sha256sum old.tgz | cut -c -64');
+    runJob({ act: 'guard', stop: 'yes', guardUrl: 'old.tgz', guardSum }, exitCode);
+    expect(readInstalled()).toBe(installed);
+  });
+});
+
+describe("the client's mark", () => {
+  const clientMark = '1b'.repeat(32);
+  const upgrade = (exitCode = 0): unknown => {
+    writeProgram('apt-get', '');
+    writeProgram('env', `exit ${exitCode}`);
+    return runJob({ act: 'client', clientPackage: 'gaiad=2', clientMark }, exitCode);
+  };
+  beforeEach(() => void install(1));
+
+  test('is removed with the guard', () => {
+    expect(upgrade()).toMatchObject({ clientMark });
+    sh(`${home}/current/install.sh ${target} --uninstall; test ! -e ${home}`);
+  });
+
+  test('without a prefix still counts, but is neither disclosed nor replaced', () => {
+    sh(`echo ${rawKey} >${home}/client`);
+    expect(runJob({ act: 'look', clientMark: rawKey })).toMatchObject({ clientMark: rawKey });
+    expect(runJob({ act: 'look', clientMark })).toMatchObject({ clientMark: '' });
+    upgrade(1);
+    expect(runJob({ act: 'look', clientMark: rawKey })).toMatchObject({ clientMark: '' });
+    expect(upgrade()).toMatchObject({ clientMark });
+    expect(sh(`cat ${home}/client`)).toBe(rawKey);
+  });
 });
