@@ -70,7 +70,7 @@ const delaysMs = { surveyed: 10 * minuteMs, inspected: 2 * minuteMs };
 export const dailyCheckHours = 22;
 /** How long a set-up, planned work or a late daily check goes without a notice. */
 export const expectedForMs = (dailyCheckHours + 1) * 60 * minuteMs;
-const maxDetailLength = 300;
+const maxDetailLength = 600;
 
 export const isInspected = ({ code }: TrackedObstacle): boolean =>
   inspectedCodes.some((inspected) => inspected === code);

@@ -1,4 +1,4 @@
-import { nodeName } from '../config/config.ts';
+import { nodeName, type NodeConfig } from '../config/config.ts';
 import { explainPendingOrder } from '../failover/fencing/power-order.ts';
 import type { StoredFacts } from '../failover/readiness/validator-state.ts';
 import { listFailedFences, listRequiredFences, type FenceTestRecord } from '../fleet/fence-test.ts';
@@ -70,6 +70,18 @@ export const checkFenceTest = (
   };
 };
 
+export const checkClientSettings = (
+  nodes: readonly NodeConfig[],
+  clients: ReadonlyMap<string, ClientInfo | undefined>,
+): Sightings => ({
+  ClientSetting: nodes.flatMap(({ id, name }) => {
+    const setting = clients.get(id)?.setting;
+    return setting?.state === 'on'
+      ? { node: name, detail: `${setting.sentence} ${setting.fix}` }
+      : [];
+  }),
+});
+
 export const checkClients = (
   snapshot: LeasedSnapshot,
   clients: ReadonlyMap<string, ClientInfo | undefined>,
@@ -84,10 +96,7 @@ export const checkClients = (
       const detail = `${release.name} ${release.version} instead of ${current.version}`;
       return { node: name, detail, isExpected: hasJustMoved };
     }),
-    ClientSetting: listNodesInService(snapshot).flatMap(({ id, name }) => {
-      const setting = clients.get(id)?.setting;
-      return sightIf(setting?.state === 'on', { node: name, detail: setting?.sentence });
-    }),
+    ...checkClientSettings(listNodesInService(snapshot), clients),
   };
 };
 

@@ -1,7 +1,10 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { ClientInfo } from '../../core/guard/client.ts';
 import { checkApprovers, type ApproverCheck } from '../../core/obstacles/approvers.ts';
 import {
   checkClients,
+  checkClientSettings,
   checkCustodyKey,
   checkFenceTest,
   checkRehearsal,
@@ -86,13 +89,27 @@ export class Inspector {
     return check;
   }
 
+  async #readClients(config: ValidatorConfig): Promise<Map<string, ClientInfo | undefined>> {
+    const { records } = this.#deps;
+    const clients = config.nodes.map(
+      async ({ id }) => [id, await records.readClient(config.id, id, this.#signal)] as const,
+    );
+    return new Map(await Promise.all(clients));
+  }
+
+  /** Also for active-active, and during a pause, which often ends with a restart. */
+  async #checkSettings(
+    config: ValidatorConfig,
+    { drains, lease }: ValidatorSnapshot,
+  ): Promise<Sightings> {
+    const nodes = config.nodes.filter(({ id }) => id === lease?.holder || !drains?.[id]);
+    return checkClientSettings(nodes, await this.#readClients(config));
+  }
+
   #checkNodes(snapshot: LeasedSnapshot): Checks {
     const { records, fenceTests } = this.#deps;
     const { validator, config, lease } = snapshot;
     const signal = this.#signal;
-    const clients = config.nodes.map(
-      async ({ id }) => [id, await records.readClient(validator, id, signal)] as const,
-    );
     const query = { config, only: ['here', 'pendingOrders'], known: { lease } } as const;
     return {
       'the rehearsal': records.journal
@@ -101,7 +118,7 @@ export class Inspector {
       'the fence test': fenceTests
         .read(validator, signal)
         .then((record) => checkFenceTest(snapshot, record)),
-      'the clients': Promise.all(clients).then((all) => checkClients(snapshot, new Map(all))),
+      'the clients': this.#readClients(config).then((all) => checkClients(snapshot, all)),
       "the nodes' records": requireValidatorState(this.#deps, query, signal).then((facts) =>
         checkStoredFacts(snapshot, facts),
       ),
@@ -118,6 +135,10 @@ export class Inspector {
         return { NoApprover: check.sightings };
       });
       if (canJudgeNodes(snapshot)) Object.assign(checks, this.#checkNodes(snapshot));
+    }
+    const { config } = snapshot;
+    if (config && (isLeased(snapshot) || config.custody === 'gate')) {
+      checks['the clients'] ??= this.#checkSettings(config, snapshot);
     }
     const sightings = await collect(checks);
     return { sightings, hadQuorum };
