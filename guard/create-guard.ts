@@ -14,6 +14,7 @@ import { isGuardSigner, type GuardConfig, getGuardUnit } from './config/config.t
 import { Guard } from './guard.ts';
 import { Observer } from './hand-over/observer.ts';
 import { followMarker, followOwnKey, type OwnKeyFollower } from './hand-over/own-key.ts';
+import { createLaunchHost } from './launch/host.ts';
 import { readLaunch } from './launch/read-launch.ts';
 import { thisMachine } from './machine/machine-facts.ts';
 import { MemberGuard } from './member/member-guard.ts';
@@ -198,6 +199,9 @@ const followInventory = (config: GuardConfig): Promise<OwnKeyFollower> => {
     log,
     launch: () => readLaunch(config, { isSandboxed: true }),
     property: (unit, name) => units.property(unit, name),
+    run: (argv) => createLaunchHost({ isSandboxed: true }).run(argv),
+    watchesFiles: true,
+    startValidator: () => units.start(config.unit),
     stopValidator: () =>
       ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock }),
   });

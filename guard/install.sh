@@ -95,6 +95,9 @@ guard_dropin="$guard_file.d/baton-client.conf"
 # Stops the companion services when the guard ends.
 companions_unit="baton-companions@$validator.service"
 companions_file="/usr/local/lib/systemd/system/$companions_unit"
+# Checks each start of the validator. Like the validator's drop-in, it outlasts the guard of a masked unit.
+start_check_file="/usr/local/lib/systemd/system/baton-start-check@$validator.service"
+start_check_script="/etc/baton/$validator.before-start.sh"
 proxy_file="/etc/baton/$validator.proxy"
 needrestart_file="/etc/needrestart/conf.d/baton-$validator.conf"
 # Outside the releases, so that it outlasts a rollback. Like the SSM document, it fences any guard.
@@ -222,6 +225,11 @@ for_each_file() { # RELEASE COMMAND
   from="$home/$1/installed"
   "$2" "$from/guard.service" "$guard_file" 0644
   [ ! -e "$from/guard-of-client.conf" ] || "$2" "$from/guard-of-client.conf" "$guard_dropin" 0644
+  # Releases before 0.6.0 have no start check, and their drop-ins do not call it.
+  if [ -e "$home/$1/systemd/before-start.sh" ]; then
+    "$2" "$home/$1/systemd/before-start.sh" "$start_check_script" 0644
+    "$2" "$home/$1/systemd/baton-start-check@.service" "$start_check_file" 0644
+  fi
   [ "$keeps_key" = yes ] || "$2" "$from/validator.conf" "$dropin/baton.conf" 0644
   "$2" "$from/facts.env" "/etc/baton/$validator.env" 0644
   companions=$(sed -n 's/^companions=//p' "$from/facts")
@@ -406,7 +414,7 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
   remove_guard_files
-  rm -f "/etc/baton/$validator.env"
+  rm -f "/etc/baton/$validator.env" "$start_check_file" "$start_check_script" "$state_dir/signer-link"
   ls /etc/baton/*.env >/dev/null 2>&1 || rm -f "$fence_file"
   had_key=yes
   ! grep -qsx unbound "$marker" || had_key=no
@@ -483,6 +491,7 @@ if [ "$act" = uninstall ]; then
   esac
   log 'These remain, so that a fence can still prove that this node is stopped, and nothing starts by accident:'
   log "  $fence_file, /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
+  [ ! -e "$start_check_file" ] || log "  $start_check_file and $start_check_script check each start until baton.conf is deleted."
   for companion in $(list_companions); do log "  $(companion_dropin "$companion") keeps $companion from starting."; done
   [ ! -e "$file.uninstalled" ] || log "  $file.uninstalled is the unit's own file: move it back after the mask is gone."
   for entry in hand-over set-aside replaced; do
@@ -718,7 +727,7 @@ if [ -n "$(planned newMarker)" ] && [ ! -e "$marker" ]; then
   install -d -m 0700 "$state_dir"
   (umask 077 && planned newMarker >"$marker" && sync "$marker" "$state_dir")
   # An earlier guard may have left its binding.
-  rm -f "$dropin/baton.conf"
+  rm -f "$dropin/baton.conf" "$state_dir/signer-link"
 fi
 log "$release $replaced" >"$switch_file"
 switch_to "$release"

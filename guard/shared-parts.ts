@@ -34,6 +34,7 @@ import { isDrill } from './machine/preflight.ts';
 import type { GuardOptions } from './options.ts';
 import { Reporter } from './reporting/reporter.ts';
 import type { ServiceNotify } from './machine/systemd-notify.ts';
+import { recordCheckedStart } from './state/start-files.ts';
 import { identifyHomeTable } from './state/table-file.ts';
 import { readHighestTerm } from './state/term-file.ts';
 import { createValidatorUnit } from './unit/unit-host.ts';
@@ -124,7 +125,11 @@ export const createSharedParts = (
     if (config.custody === 'gate') await memberTable.requireRecorded(id, timeout());
     await records.writeRest(config, { table: id, term: readHighestTerm(stateDir) }, timeout());
   };
-  const unit = openUnit(config, ownKey.requireKeylessStart);
+  const unit = openUnit(config, async () => {
+    await ownKey.requireKeylessStart();
+    const folder = process.env['BATON_SUCCESSION'];
+    if (folder !== undefined) recordCheckedStart(folder);
+  });
   const signingUnit = isGuardSigner(config) || ownKey.observes ? undefined : unit;
   const follower = new IdentityFollower({ config, records, keys, timeout, log, restartGuard });
   const reporter = new Reporter({
@@ -185,6 +190,7 @@ export const createSharedParts = (
         clock: systemClock,
         readLaunch: ownKey.readLaunch,
         getHome: ownKey.getHome,
+        findChangedSetting: ownKey.findChangedSetting,
         log,
         audit: signingUnit && (() => signingUnit.audit()),
         write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
@@ -192,6 +198,7 @@ export const createSharedParts = (
       const follow = {
         getGate: () => guard.gateState,
         isHealthy: () => reporter.health.distress === null,
+        isDisconnected: () => reporter.health.distress?.code === 'SignerNotDialled',
         write: (found: KeyFiles) => records.writeKeyFiles(config, found, timeout()),
         onChange: restartGuard,
       };

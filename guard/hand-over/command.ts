@@ -26,7 +26,7 @@ import { describeInventory } from './key-search.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
 import { listPasswordPlaces } from './password-places.ts';
 import { releaseStandby } from './release-standby.ts';
-import { checkStart, checkUpgrade } from './start-check.ts';
+import { checkStart, checkUpgrade, judgeStart } from './start-check.ts';
 
 /** Runs the inventory, the hand-over or the hand-back on this machine, for install.sh. */
 
@@ -128,6 +128,7 @@ const actions: Readonly<
   release: releaseStandby,
   inventory: printInventory,
   'check-start': checkStart,
+  'before-start': async (machine) => print(await judgeStart(machine)),
   'check-upgrade': checkUpgrade,
   places: namePlaces,
   passwords: async (machine) => print(JSON.stringify(await listPasswordPlaces(machine))),

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
+import type { ClientSetting } from '../../chains/interface/node/client-check.ts';
 import { KeyFolder } from '../../chains/shared/node/key-folder.ts';
 import {
   unreadLaunch,
@@ -13,8 +14,11 @@ import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import type { GateState } from '../companions/supervisor.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { SharedLaunch } from '../launch/shared-launch.ts';
+import { findChangedSetting } from './changed-setting.ts';
 import { getClientSetup } from './client-setups.ts';
+import { FileWatch } from './file-watch.ts';
 import {
+  listSettingsFiles,
   ownSetupFile,
   rememberOwnSetup,
   takeInventory,
@@ -31,7 +35,8 @@ import {
   writeMarker,
 } from '../state/marker.ts';
 import { readRecord } from './record.ts';
-import { findObstacleNow, findStartObstacle } from './start-check.ts';
+import { containReturnedKey, updateLinkRecord, type FollowerHost } from './returned-key.ts';
+import { findObstacleNow, findStartObstacle, isHandedOver } from './start-check.ts';
 
 /**
  * How a running guard follows its node's key inventory. While the client has its own key, or is not
@@ -39,6 +44,8 @@ import { findObstacleNow, findStartObstacle } from './start-check.ts';
  */
 
 const tickMs = durationMs(3_000);
+/** Bounds the work for a file that keeps changing. */
+const changePauseMs = durationMs(200);
 /** For a healthy node without a key of its own. Any other is checked at each tick. */
 const settledMs = 30_000;
 /** The search shares its disk with the validator, so a long one is repeated less often. */
@@ -59,6 +66,8 @@ const describeRefusedStart = (obstacle: Obstacle | null): Distress | null =>
 interface FollowOptions {
   readonly getGate: () => GateState;
   readonly isHealthy: () => boolean;
+  /** The node responds, but is not connected to its guard. */
+  readonly isDisconnected?: () => boolean;
   readonly write: (found: KeyFiles) => Promise<void>;
   /** Another kind of guard must run. */
   readonly onChange: () => void;
@@ -75,17 +84,14 @@ export interface OwnKeyFollower {
   readonly readLaunch: () => Promise<ClientLaunch>;
   /** The folder that the operator has named with `--home`. */
   readonly getHome: () => string | undefined;
+  /** As old as the last inventory. */
+  readonly findChangedSetting: () => Promise<ClientSetting | null>;
   /** Rejects if the validator can sign without its guard. */
   readonly requireNone: () => Promise<void>;
   /** Reads the unit and the disk again, and rejects if a start would load any key. */
   readonly requireKeylessStart: () => Promise<void>;
   /** Reports the node's key files, and watches for a change, until the signal aborts. */
   readonly run: (options: FollowOptions, signal: AbortSignal) => Promise<void>;
-}
-
-interface FollowerHost extends InventoryHost {
-  readonly stopValidator: () => Promise<void>;
-  readonly log: (message: string) => void;
 }
 
 const requireNoDistress = (distress: Distress | null): void => {
@@ -102,13 +108,14 @@ export const followMarker = (config: GuardConfig): OwnKeyFollower => {
     isKeyless: () => getDistress() === null,
     readLaunch: async () => unreadLaunch,
     getHome: () => undefined,
+    findChangedSetting: async () => null,
     requireNone: async () => requireNoDistress(getDistress()),
     requireKeylessStart: async () => undefined,
     run: async () => undefined,
   };
 };
 
-/** Keeps the result for times when there is none, and keeps a bound client with a key stopped. */
+/** Keeps the result for times when there is none, and keeps a client stopped whose key is back. */
 const applyInventory = async (host: FollowerHost, inventory: Inventory): Promise<void> => {
   const { stateDir } = host.config.paths;
   const { state } = inventory;
@@ -117,7 +124,7 @@ const applyInventory = async (host: FollowerHost, inventory: Inventory): Promise
   const record = readRecord(stateDir);
   const isHandUnderWay =
     record !== null && (marker === 'handed-back' || record.plan?.isFinished === false);
-  if (marker === null && isBound) {
+  if (marker === null && isHandedOver(host.config)) {
     if (state !== 'unknown') setStartBlocked(stateDir, state === 'own');
     if (state !== 'own') return;
     await host.stopValidator();
@@ -135,6 +142,12 @@ const applyInventory = async (host: FollowerHost, inventory: Inventory): Promise
   }
 };
 
+const listWatchedFiles = (inventory: Inventory): string[] => {
+  const { linkFiles } = inventory.layout;
+  const linked = linkFiles ? [linkFiles.configFile, linkFiles.keyFile] : [];
+  return [...listSettingsFiles(inventory), ...linked];
+};
+
 export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollower> => {
   const { config, clock, log } = machine;
   const shared = new SharedLaunch({
@@ -144,11 +157,22 @@ export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollowe
   const host: FollowerHost = { ...machine, launch: () => shared.read() };
   const { stateDir } = config.paths;
   const { isBound, completeChain } = getClientSetup(config);
+  const { signerLink } = getHandOverRules(config.chain);
   let inventory = await takeInventory(host);
+  const keepLinked = async (isDisconnected: boolean): Promise<void> => {
+    if (!signerLink) return;
+    try {
+      inventory = await containReturnedKey(host, signerLink, { inventory, isDisconnected });
+      updateLinkRecord(host, signerLink, inventory);
+    } catch (error) {
+      logFailure('Keeping the node linked to its guard', error);
+    }
+  };
   const apply = (): Promise<void> =>
     applyInventory(host, inventory)
       .then(() => getHandOverRules(config.chain).keepForeignFiles?.(config, inventory.foreignFiles))
       .catch(logAndReturn('Applying the key inventory', undefined));
+  await keepLinked(false);
   await apply();
   let distress = toDistress(stateDir, inventory);
   const observes = distress !== null;
@@ -172,11 +196,13 @@ export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollowe
       : launch;
   };
 
-  const update = async ({ getGate, isHealthy, onChange }: FollowOptions): Promise<void> => {
+  const update = async (options: FollowOptions): Promise<void> => {
+    const { getGate, isHealthy, isDisconnected, onChange } = options;
     const before = inventory;
     inventory = await takeInventory(host);
     // The guard may have imported its key while the disk was read.
     if (inventory.state === 'own' && before.state !== 'own') inventory = await takeInventory(host);
+    await keepLinked(isDisconnected?.() ?? false);
     // A holder keeps signing. But a CometBFT node that signs on its own has left its guard.
     const maySwitch = observes || getGate() !== 'open' || (!isBound && !isHealthy());
     if (maySwitch) await apply();
@@ -194,14 +220,21 @@ export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollowe
   const follow = async (options: FollowOptions, signal: AbortSignal): Promise<void> => {
     // At boot, a container runtime may have been too slow for the first inventory.
     let updatedMs = inventory.state === 'unknown' ? null : clock.monotonicMs();
+    const files = new FileWatch();
+    if (host.watchesFiles) files.follow(listWatchedFiles(inventory));
     for (;;) {
-      await clock.sleep(tickMs, signal).catch(() => undefined);
+      // The other clients rewrite their own settings, and their inventory can take seconds.
+      const wake = signerLink ? AbortSignal.any([signal, files.changed]) : signal;
+      if (wake.aborted) await clock.sleep(changePauseMs, signal).catch(() => undefined);
+      else await clock.sleep(tickMs, wake).catch(() => undefined);
       keyFolder?.preserveForeign();
-      if (signal.aborted) return;
+      if (signal.aborted) return files.follow([]);
       const isSettled = (distress ?? getStandbyDistress()) === null && options.isHealthy();
       const isFresh = updatedMs !== null && elapsedMs(updatedMs, clock.monotonicMs()) < settledMs;
-      if (isSettled && isFresh) continue;
+      if (isSettled && isFresh && !files.changed.aborted) continue;
+      files.reset();
       await update(options);
+      if (host.watchesFiles) files.follow(listWatchedFiles(inventory));
       updatedMs = clock.monotonicMs();
     }
   };
@@ -214,6 +247,7 @@ export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollowe
     isKeyless: () => inventory.state === 'none',
     readLaunch: () => shared.readRecent(),
     getHome: () => inventory.context.home,
+    findChangedSetting: () => findChangedSetting(host, inventory),
     requireNone: async () => {
       // This runs during a failover, so it does not ask systemd or a container runtime again.
       const current = await takeInventory({

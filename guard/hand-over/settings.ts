@@ -32,7 +32,7 @@ const readSetting = (path: string): Setting => {
   return { ...owner, isLink: false, content: readFileSync(path).toString('base64') };
 };
 
-const isBatons = (path: string): boolean => /^baton(-\w+)?\.conf$/.test(basename(path));
+export const isBatons = (path: string): boolean => /^baton(-\w+)?\.conf$/.test(basename(path));
 
 /** @param keyFiles of these only the links are read, such as a Solana validator's identity.json. */
 export const readSettings = (files: readonly string[], keyFiles: readonly string[]): Settings => {

@@ -1,9 +1,14 @@
 import type { Obstacle } from '../../chains/interface/node/launch.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import type { GuardConfig } from '../config/config.ts';
+import { readMarker } from '../state/marker.ts';
+import { isLinkRecorded } from '../state/start-files.ts';
+import { readHighestTerm } from '../state/term-file.ts';
 import { getClientSetup } from './client-setups.ts';
 import { takeInventory, type Inventory, type InventoryHost } from './inventory.ts';
+import { readRecord } from './record.ts';
 
 /** Baton starts no client that would load a key of its own, whichever validator it belongs to. */
 
@@ -29,6 +34,49 @@ export const findObstacleNow = async (host: InventoryHost): Promise<Obstacle | n
   const { isUnanswered, gaps } = inventory.context.launch;
   const [gap = null] = isUnanswered ? gaps : [];
   return findStartObstacle(host.config, inventory) ?? gap;
+};
+
+/** A CometBFT node also lacks the marker if the installer could not find its home. */
+export const isHandedOver = (config: GuardConfig): boolean => {
+  const { stateDir } = config.paths;
+  const marker = readMarker(stateDir);
+  if (isLinkRecorded(stateDir)) return marker !== 'handed-back';
+  if (marker !== null) return false;
+  if (getClientSetup(config).isBound) return true;
+  return readHighestTerm(stateDir) > 0 || readRecord(stateDir) !== null;
+};
+
+const findSecondSigner = (config: GuardConfig, inventory: Inventory): Obstacle | null => {
+  if (!isHandedOver(config)) return null;
+  const { state, layout, context } = inventory;
+  if (state === 'own') {
+    return (
+      findStartObstacle(config, inventory) ?? {
+        cause: layout.ownSigner ?? 'the client has its own key',
+        fix: `Run: ${formatInstallerCommand(config, '--hand-over')}`,
+      }
+    );
+  }
+  if (!layout.unguardedStart) return null;
+  // The remote signer of the time before the hand-over may still have the key.
+  const signer = getHandOverRules(config.chain).signerLink?.findSigner(context);
+  return signer ? layout.unguardedStart : null;
+};
+
+/** For anybody's start of the unit. Only one that could make a second signer is refused. */
+export const findStartRefusal = async (host: InventoryHost): Promise<Obstacle | null> =>
+  findSecondSigner(host.config, await takeInventory(host));
+
+/** The same as a line for guard/systemd/before-start.sh, which has a fallback for `unknown`. */
+export const judgeStart = async (host: InventoryHost): Promise<string> => {
+  const { config } = host;
+  const inventory = await takeInventory(host);
+  const refusal = findSecondSigner(config, inventory);
+  if (refusal)
+    return `refused Baton will not start ${config.unit}: ${refusal.cause}. ${refusal.fix}`;
+  // A killed node's socket makes the inventory pass without its home.
+  const hasLostHome = isLinkRecorded(config.paths.stateDir) && !inventory.layout.linkFiles;
+  return inventory.state === 'unknown' || hasLostHome ? 'unknown' : 'allowed';
 };
 
 /** For `baton protect` and a rejoin. */

@@ -10,7 +10,7 @@ import {
 } from '../../core/guard/client.ts';
 import { noProofPrefix } from '../../core/compat/legacy-text.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { logFailure } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 
 /** Reports to `baton doctor` which client this node runs, and whether its stop can be proven. */
 
@@ -25,6 +25,7 @@ interface ClientWatch {
   readonly chain: ChainConfig;
   readonly readLaunch: () => Promise<ClientLaunch>;
   readonly getHome: () => string | undefined;
+  readonly findChangedSetting?: () => Promise<ClientSetting | null>;
   readonly write: (info: ClientInfo) => Promise<void>;
   readonly clock: Pick<Clock, 'sleep'>;
 }
@@ -66,6 +67,16 @@ const findMissingKeys = async (watch: ClientWatch): Promise<ClientSetting | null
   }
 };
 
+/** The item has room for one setting. Readers know a stop obstacle by its beginning, so it stays first. */
+const addSetting = (known: ClientSetting | undefined, added: ClientSetting): ClientSetting => {
+  const settings = known?.state === 'on' ? [known, added] : [added];
+  const join = (part: 'sentence' | 'fix'): string =>
+    settings
+      .map((setting) => setting[part].slice(0, maxTextLength / settings.length - 1))
+      .join(' ');
+  return { state: 'on', sentence: join('sentence'), fix: join('fix') };
+};
+
 /** Runs until the signal aborts, and writes only when something has changed. It never throws. */
 export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Promise<void> => {
   const { check, audit, log, chain, readLaunch, getHome, write, clock } = watch;
@@ -84,6 +95,10 @@ export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Prom
       let setting = await readClientSetting({ check, readLaunch, getHome });
       if (obstacle !== null && setting?.state !== 'on') setting = toSetting(obstacle);
       if (setting?.state !== 'on') setting = (await findMissingKeys(watch)) ?? setting;
+      const changed = await watch
+        .findChangedSetting?.()
+        .catch(logAndReturn('Checking the settings', null));
+      if (changed) setting = addSetting(setting, changed);
       const info = clientInfo.parse({ release: release ?? null, ...(setting && { setting }) });
       if (!isDeepStrictEqual(info, written)) await write(info);
       written = info;

@@ -35,6 +35,8 @@ test('two builds produce the same bytes, and the checksums match', async () => {
       'systemd/after-guard.sh',
       'systemd/baton-companions@.service',
       'systemd/baton-guard@.service',
+      'systemd/baton-start-check@.service',
+      'systemd/before-start.sh',
       'systemd/companion.conf',
       'systemd/guard-of-client.conf',
       'systemd/run-baton.mount',

@@ -1,8 +1,8 @@
 import { verify } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
-import { readClientFile } from '../../../adapters/os/client-files.ts';
+import { isSameFile, readClientFile } from '../../../adapters/os/client-files.ts';
 import { getRawPublicKey, toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
 import { tryParseJson } from '../../../core/parse.ts';
 import type { Obstacle, Outsider } from '../../interface/node/launch.ts';
@@ -65,13 +65,31 @@ export const isNode = (program: Outsider): boolean => {
   return home !== null && isCertainHome(home);
 };
 
-/** A container may know the guard's socket under another path. */
-const findUnguardedStart = (home: NodeHome | null, socket: string): Obstacle | undefined => {
-  if (!home || home.signerAddress.startsWith('unix://')) return undefined;
+const describeOtherSigner = (home: NodeHome, socket: string): Obstacle => {
+  const override = home.isOverridden ? ", and remove the unit's flag or variable for it" : '';
   return {
     cause: `the node would sign with ${home.signerAddress || home.keyFile} instead of its guard`,
-    fix: `Set ${signerSetting} = "${socket}" in ${home.configFile}.`,
+    fix: `Set ${signerSetting} = "${socket}" in ${home.configFile}${override}.`,
   };
+};
+
+/** A container may know the guard's socket under another path. */
+const findUnguardedStart = (home: NodeHome | null, socket: string): Obstacle | undefined =>
+  !home || home.signerAddress.startsWith('unix://') ? undefined : describeOtherSigner(home, socket);
+
+const leadsToSocket = ({ signerAddress, command }: NodeHome, socket: string): boolean => {
+  if (signerAddress === socket) return true;
+  if (!signerAddress.startsWith('unix://')) return false;
+  const path = command.locate(signerAddress.replace('unix://', '')) ?? '';
+  const expected = socket.replace('unix://', '');
+  return basename(path) === basename(expected) && isSameFile(dirname(path), dirname(expected));
+};
+
+/** The folder of the hand-over must not hide another that a rewritten unit leads to. */
+const findUnitHome = ({ launch, stage }: LayoutContext): NodeHome | null => {
+  if (stage === undefined || stage === 'unbound' || launch.gaps.length > 0) return null;
+  const home = findNodeHome(launch.next);
+  return home && isCertainHome(home) ? home : null;
 };
 
 export const hasKeyFile = ({ config }: Pick<LayoutContext, 'config'>, home: NodeHome): boolean =>
@@ -174,8 +192,11 @@ export const inspectLayout: InspectLayout = async (context) => {
   const running = launch.running.length > 0 ? findNodeHome(launch.running, context.home) : null;
   const listLoaded = (found: NodeHome | null): string[] =>
     found?.signerAddress === '' ? [found.keyFile] : [];
+  const unitHome = findUnitHome(context);
+  const returned = unitHome && hasKeyFile(context, unitHome) ? listLoaded(unitHome) : [];
+  const next = returned.length > 0 ? unitHome : (known ?? unitHome);
   return {
-    nextPlaces: listLoaded(known),
+    nextPlaces: [...new Set([...listLoaded(known), ...returned])],
     runningPlaces: ownSigner === undefined ? [] : listLoaded(running),
     unusedPlaces: home ? [home.keyFile] : [],
     signRecords: [home, running].flatMap((found) => found?.stateFile ?? []).filter(hasSignState),
@@ -187,6 +208,11 @@ export const inspectLayout: InspectLayout = async (context) => {
     obstacles: home
       ? listObstacles(context, { node, home, status })
       : [describeUnknownHome(context)],
+    changedSettings:
+      next && !leadsToSocket(next, node.socket) ? [describeOtherSigner(next, node.socket)] : [],
+    linkFiles: home
+      ? { publicKey: node.publicKey, configFile: home.configFile, keyFile: home.keyFile }
+      : undefined,
     settingsFiles: [],
     recognize: ({ text }) => (holdsKey(text, node.publicKey) ? 'key' : 'other'),
     describeForeignKey: ({ path, text }) => {

@@ -6,6 +6,7 @@ import { readOwned, writeOwned } from '../../../adapters/os/owned-files.ts';
 import { decodeText } from '../../../adapters/os/text-file.ts';
 import { parseNode } from '../config.ts';
 import { hasKeyFile, holdsKey, requireHome, withOwnRpc } from './layout.ts';
+import { listensForGuard, signsWithoutGuard } from './link-state.ts';
 import {
   findNodeHome,
   listNodeCommands,
@@ -156,6 +157,8 @@ const namesGuard = (context: LayoutContext): boolean =>
 export const signerLink: SignerLink = {
   findSigner: ({ launch, home }) => findNodeHome(launch.next, home)?.signerAddress ?? null,
   namesGuard,
+  listensForGuard,
+  signsWithoutGuard,
   requireReachable: requireSocketFolder,
   getSocketDropIn,
 

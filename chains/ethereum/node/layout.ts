@@ -12,7 +12,7 @@ import {
 } from './clients/find-client.ts';
 import { describeForeignKey, findForeignSigner } from './clients/foreign-keys.ts';
 import { findPublicKeys } from './clients/key-files.ts';
-import { listObstacles } from './clients/obstacles.ts';
+import { listObstacles, listSettingObstacles } from './clients/obstacles.ts';
 import { locateAll } from './clients/paths.ts';
 import { describeSigner, isProvenOtherSigner, listOtherSigners } from './clients/signers.ts';
 import { parseNode, type EthereumNode } from '../config.ts';
@@ -68,6 +68,10 @@ const findOtherSource = (node: EthereumNode, client: InspectedClient): Obstacle 
     option: '--key-file',
   };
 };
+
+/** A client with a list of its keys has entered the guard's there. */
+const withoutImportConflicts = (client: InspectedClient): InspectedClient =>
+  client.keyList === undefined ? client : { ...client, conflicts: [] };
 
 export const inspectLayout: InspectLayout = async (context) => {
   const { config, launch, home } = context;
@@ -128,6 +132,9 @@ export const inspectLayout: InspectLayout = async (context) => {
       (home === undefined ? gap : null),
     // A client that has taken the guard's keys is past its hand-over.
     obstacles: hasGuardKeys ? [] : await listObstacles(node, context, clients),
+    changedSettings: hasGuardKeys
+      ? listSettingObstacles(node, context, clients.map(withoutImportConflicts))
+      : undefined,
     settingsFiles: unique([
       ...clients.flatMap((client) => client.settings.files),
       ...collect((client) => [client.keyList]),

@@ -28,6 +28,14 @@ export interface ForeignFile {
   readonly hash: string;
 }
 
+/** What decides whether the next start of a client with a `SignerLink` loads the validator's key. */
+export interface LinkFiles {
+  /** As the key file spells it. */
+  readonly publicKey: string;
+  readonly configFile: string;
+  readonly keyFile: string;
+}
+
 /** All paths are this machine's, as the settings spell them. They need not exist. */
 export interface ClientLayout {
   /** The files and folders whose keys the client signs with after its next start. */
@@ -61,6 +69,9 @@ export interface ClientLayout {
   readonly unknown: Obstacle | null;
   /** What must change before the hand-over, including a layout that it does not support. */
   readonly obstacles: readonly Obstacle[];
+  /** What must change after the hand-over, before the next start. The default is `obstacles`. */
+  readonly changedSettings?: readonly Obstacle[] | undefined;
+  readonly linkFiles?: LinkFiles | undefined;
   /** The client's own configuration files, which the way back restores. */
   readonly settingsFiles: readonly string[];
   /** Whether a file holds a key of this validator. It is also used to search for copies. */

@@ -38,6 +38,10 @@ export interface LinkWayBack {
 }
 
 export interface SignerLink {
+  /** Whether a running client waits for its guard's signatures, whatever its settings say now. */
+  listensForGuard(context: LayoutContext): Promise<boolean>;
+  /** Whether a running client has the validator's identity from any other source. */
+  signsWithoutGuard(context: LayoutContext): Promise<boolean>;
   /** The remote signer of the next start. Empty if there is none, and null if it is unknown. */
   findSigner(context: LayoutContext): string | null;
   /** @throws what `refuse` returns, if the client's settings cannot be found. */

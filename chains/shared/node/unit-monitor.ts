@@ -237,10 +237,11 @@ export class UnitMonitor {
       this.#restartsWhenLost = null;
       this.#isDead = false;
     } else if (!this.#isDead) {
-      const { hasCrashed, restarts, isRestartPending } = await this.read();
+      const { hasCrashed, hasJob, restarts, isRestartPending } = await this.read();
       if (!Number.isNaN(restarts)) this.#restartsWhenLost ??= restarts;
       const crashes = restarts - (this.#restartsWhenLost ?? restarts) + (isRestartPending ? 1 : 0);
-      this.#isDead = hasCrashed || crashes >= minCrashes;
+      // A unit is inactive while its restart waits for the start check.
+      this.#isDead = (hasCrashed && !hasJob) || crashes >= minCrashes;
     }
     return this.#isDead;
   }

@@ -256,7 +256,7 @@ describe('a daemon of kind systemd', () => {
   const node = onNode(validatorId.parse('hub-2'), 'daemon.service');
   const readUnit = (): Promise<string> =>
     sh(
-      "for name in ActiveState UnitFileState Wants; do systemctl show -p $name --value daemon; done | tr '\\n' ' '",
+      "for name in ActiveState UnitFileState Wants; do systemctl show -p $name --value daemon; done | xargs -n 1 | grep -v start-check | tr '\\n' ' '",
     );
   const handOver = '--hand-over --key-file /srv/daemon/key';
 
@@ -340,9 +340,11 @@ test('an installation by hand stops and binds a running daemon, unless it is tol
     systemctl daemon-reload; systemctl start other`);
   const node = onNode(validatorId.parse('hub-3'), 'other.service');
   expect(await node.install('--config /files/hub-3.json')).toMatch(/holds no key.*exit 0$/s);
-  expect(await sh('systemctl is-active other; systemctl show -p Wants --value other')).toBe(
-    'inactive\nbaton-guard@hub-3.service',
-  );
+  expect(
+    await sh(
+      'systemctl is-active other; systemctl show -p Wants --value other | grep -o "baton-guard[^ ]*"',
+    ),
+  ).toBe('inactive\nbaton-guard@hub-3.service');
 });
 
 test('a stopped daemon is left alone until the operator has named its key', async () => {

@@ -190,7 +190,7 @@ test('installs two validators with separate files and unswappable key memory, an
   );
   expect(
     await sh(
-      `systemctl show -p Wants --value ${unit}; stat -c '%a %U:%G' /run/baton/hub-1 /etc/baton/hub-1.json`,
+      `systemctl show -p Wants --value ${unit} | grep -o 'baton-guard[^ ]*'; stat -c '%a %U:%G' /run/baton/hub-1 /etc/baton/hub-1.json`,
     ),
   ).toBe(`${guard}\n700 root:root\n600 root:root`);
   expect(await countStarts()).toBe('0');

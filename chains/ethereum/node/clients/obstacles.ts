@@ -99,17 +99,23 @@ function* checkUnit(node: EthereumNode, context: LayoutContext): Generator<Obsta
   }
 }
 
+export const listSettingObstacles = (
+  node: EthereumNode,
+  context: LayoutContext,
+  clients: readonly InspectedClient[],
+): Obstacle[] => [
+  ...checkUnit(node, context),
+  ...clients
+    .filter((client) => !client.view.isRunning && !client.isBeaconNode)
+    .flatMap((client) => [...checkClient(node, client)]),
+];
+
 export const listObstacles = async (
   node: EthereumNode,
   context: LayoutContext,
   clients: readonly InspectedClient[],
 ): Promise<Obstacle[]> => {
-  const obstacles = [
-    ...checkUnit(node, context),
-    ...clients
-      .filter((client) => !client.view.isRunning && !client.isBeaconNode)
-      .flatMap((client) => [...checkClient(node, client)]),
-  ];
+  const obstacles = listSettingObstacles(node, context, clients);
   const foreign = await findForeignKey(clients, new Set(node.publicKeys));
   if (foreign) {
     obstacles.push({

@@ -1,0 +1,71 @@
+import { basename, join } from 'node:path';
+import type { ClientSetting } from '../../chains/interface/node/client-check.ts';
+import type { Obstacle } from '../../chains/interface/node/launch.ts';
+import { getHandOverRules } from '../../chains/registries/nodes.ts';
+import { getGuardUnit } from '../config/config.ts';
+import { readMarker } from '../state/marker.ts';
+import { listSettingsFiles, type Inventory, type InventoryHost } from './inventory.ts';
+import { readRecord } from './record.ts';
+import { readLink } from './replace.ts';
+import { isBatons } from './settings.ts';
+import { findStartObstacle } from './start-check.ts';
+
+/**
+ * Finds a setting that would keep a client from signing through its guard after its next start. It
+ * is no distress, because the running client is well: it can sign, and take over.
+ */
+
+const findLostKeyLink = ({ context: { config }, layout }: Inventory): Obstacle | null => {
+  if (!getHandOverRules(config.chain).linksKeyFile || layout.unknown === null) return null;
+  const target = join(config.paths.keyDir, 'key');
+  const [file, ...others] = readRecord(config.paths.stateDir)?.files ?? [];
+  if (!file || others.some(({ path }) => path !== file.path)) return null;
+  if (readLink(file.path) === target) return null;
+  return {
+    cause: `${file.path} no longer leads to the guard's key`,
+    fix: `Make it a link to ${target}, and move any key there to offline storage first.`,
+  };
+};
+
+/** The hand-over has required a known inventory. */
+const findNewDoubt = ({ context: { config, launch }, unknown }: Inventory): Obstacle | null =>
+  launch.gaps.length === 0 && readRecord(config.paths.stateDir)?.plan ? unknown : null;
+
+const findLostDropIn = async (
+  { config, property }: InventoryHost,
+  { context: { launch } }: Inventory,
+): Promise<Obstacle | null> => {
+  const { unit, validator } = config;
+  if (launch.gaps.length > 0) return null;
+  if (launch.files.some((file) => basename(file) === 'baton.conf')) return null;
+  if ((await property(unit, 'Wants')).includes(getGuardUnit(config))) return null;
+  return {
+    cause: `/etc/systemd/system/${unit}.d/baton.conf is missing, so nothing checks its starts`,
+    fix: `Install the guard again: baton node add --all --validator ${validator}`,
+  };
+};
+
+export const findChangedSetting = async (
+  host: InventoryHost,
+  inventory: Inventory,
+): Promise<ClientSetting | null> => {
+  const { config } = host;
+  const { layout, context } = inventory;
+  if (readMarker(config.paths.stateDir) !== null || context.launch.isUnanswered) return null;
+  const obstacle =
+    (layout.changedSettings ?? layout.obstacles)[0] ??
+    findLostKeyLink(inventory) ??
+    findStartObstacle(config, inventory) ??
+    findNewDoubt(inventory) ??
+    (await findLostDropIn(host, inventory));
+  if (obstacle === null) return null;
+  const { cause, fix } = obstacle;
+  const files = listSettingsFiles(inventory).filter((file) => !isBatons(file));
+  const known = [...files, ...(layout.linkFiles ? [layout.linkFiles.configFile] : [])];
+  const needsFiles = files.length > 0 && !known.some((file) => `${cause} ${fix}`.includes(file));
+  return {
+    state: 'on',
+    sentence: `Do not restart ${config.unit} yet: ${cause}.`,
+    fix: needsFiles ? `${fix} Its settings are in ${files.toReversed().join(', ')}.` : fix,
+  };
+};
