@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { durationMs } from '../../../core/safety/time.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
@@ -33,7 +33,9 @@ afterEach(() => {
   rpc.close();
 });
 
-const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[] } => {
+const createDriver = (
+  hangUp = async () => true,
+): { driver: NearDriver; clock: VirtualClock; did: string[] } => {
   const clock = new VirtualClock();
   const { units, log: did } = new IdleClient('neard.service');
   const driver = new NearDriver({
@@ -48,7 +50,7 @@ const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[
       run: async () => ({ exitCode: 0, stdout: '' }),
       clearWatermark: () => undefined,
       startsWithoutKey: () => true,
-      hangUp: async () => true,
+      hangUp,
     },
     chain: {
       kind: 'near',
@@ -62,6 +64,17 @@ const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[
 };
 
 const { signal } = new AbortController();
+
+test('neard is never told to load a key that has come back', async () => {
+  const hangUp = vi.fn<() => Promise<boolean>>(async () => true);
+  const { driver, clock } = createDriver(hangUp);
+  await driver.start();
+  writeFileSync(join(home, 'config.json'), '{}');
+  writeFileSync(join(home, 'validator_key.json'), 'a key');
+  await clock.run(driver.demote(signal));
+  await expect(driver.cancelRestart()).rejects.toThrow(join(home, 'validator_key.json'));
+  expect(hangUp).not.toHaveBeenCalled();
+});
 
 test('a standby reports that neard would look for the key elsewhere', async () => {
   const { driver, clock } = createDriver();

@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { logAndReturn, logFailure } from '../../../adapters/os/failure-log.ts';
 import { DistressError, type Distress } from '../../../core/guard/distress.ts';
@@ -87,14 +87,14 @@ export class NearDriver extends HotDriver<NearNode, StatusReply> {
     onRestart: 'resumes',
   };
   protected readonly keyFolder: KeyFolder;
-  readonly #hangUp: NearOptions['hangUp'];
+  readonly #sendHangUp: NearOptions['hangUp'];
   readonly #restartWatermark = new RestartWatermark(marginBlocks);
   readonly #lastStop: LastStop;
   readonly #plannedRestart: PlannedRestart;
 
   constructor(options: NearOptions) {
     super(options);
-    this.#hangUp = options.hangUp;
+    this.#sendHangUp = options.hangUp;
     this.keyFolder = new KeyFolder(options.paths);
     const { clock, paths } = options;
     this.#lastStop = new LastStop({ clock, minBlockMs, stateDir: paths.stateDir });
@@ -139,6 +139,19 @@ export class NearDriver extends HotDriver<NearNode, StatusReply> {
     if (typeof configured === 'string' && resolve(chain.home, configured) === file) return null;
     const message = `validator_key_file in config.json of neard must be ${file}`;
     return { code: 'GuardRefused', message };
+  }
+
+  /** A key file that config.json names instead of the guard's. */
+  #findOwnKeyFile(): string | null {
+    const { chain, paths } = this.options;
+    const configured = this.#readSettings()['validator_key_file'];
+    const file = resolve(chain.home, typeof configured === 'string' ? configured : keyFileName);
+    return file !== resolve(paths.keyDir, keyFileName) && existsSync(file) ? file : null;
+  }
+
+  /** On this signal neard reads config.json again, and loads whichever key that names. */
+  async #hangUp(): Promise<boolean> {
+    return this.#findOwnKeyFile() === null && this.#sendHangUp();
   }
 
   #configFile(): string {
@@ -281,6 +294,12 @@ export class NearDriver extends HotDriver<NearNode, StatusReply> {
   }
 
   async #expectShutdown(height: number | null): Promise<void> {
+    const own = this.#findOwnKeyFile();
+    if (own !== null) {
+      throw new Error(
+        `neard would load ${own}. Correct validator_key_file in ${this.#configFile()}`,
+      );
+    }
     this.#writeShutdown(height);
     if (!(await this.#hangUp())) throw new Error('the guard could not send SIGHUP to neard');
   }
