@@ -63,6 +63,8 @@ export class ClientUnit {
     if (phase === 'failed' || phase === 'stopped') {
       this.#respondedRun = undefined;
       if (this.#hasRun && phase === 'failed') return { phase, isHeldDown: false };
+      // An operator's restart waits for the start check.
+      if (this.#hasRun && status.hasJob) return { phase: 'starting', isHeldDown: false };
       return { phase: 'stopped', isHeldDown: this.#hasRun || loadState === 'masked' };
     }
     const isUp = state === 'active' || state === 'activating';

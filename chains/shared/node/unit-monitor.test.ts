@@ -90,6 +90,11 @@ test.each<[string, (string | null)[], boolean[]]>([
   ['systemd has given up', [unit('failed', 'failed', 0), runs(0), null], [true, true, false]],
   ['it dies again', [waits(7), runs(8), waits(8)], [false, false, true]],
   ['it crashes faster than it is polled', [runs(1), runs(3)], [false, true]],
+  [
+    'its restart waits for the start check',
+    [waits(0), `${unit('inactive', 'dead', 1)}\nJob=7${times(5, 6)}`],
+    [false, false],
+  ],
   ['it starts slowly', [waits(7), runs(8), runs(8)], [false, false, false]],
   ['it came back in between', [waits(0), null, waits(1)], [false, false, false]],
   ['an operator stopped it', [unit('inactive', 'dead', 0)], [false]],
