@@ -70,6 +70,22 @@ test.each<[string, (world: FakeWorld) => unknown]>([
   expect(await runMinutes(world, 15)).toMatchObject([{ cause, validator: v }]);
 });
 
+test.each<[string, (world: FakeWorld) => unknown]>([
+  ['a holder', () => undefined],
+  [
+    'a paused holder',
+    (world) => (world.paused = { by: robin, reason: 'Work.', atMs: world.clock.epochMs() }),
+  ],
+  ['a member', (world) => (world.config = { ...world.config, custody: 'gate' })],
+])('the notice about a setting of %s has its fix', async (_, begin) => {
+  const world = makeHealthyWorld();
+  begin(world);
+  const setting = { state: 'on', sentence: 'It is empty.', fix: 'Set a = 1 in /b.toml.' } as const;
+  await world.records.writeClient({ validator: v, node: amber }, { release: null, setting });
+  const notice = (await runMinutes(world, 15)).find(({ cause }) => cause === 'ClientSetting');
+  expect(JSON.stringify(notice)).toContain(setting.fix);
+});
+
 test('a restart of the standby is quiet, and so is work on it during a pause', async () => {
   const world = makeHealthyWorld();
   for (const minutes of [7, 7]) {

@@ -10,6 +10,7 @@ import { cases, formatCase } from './hand-over/cases.ts';
 import { endCases, formatEndCase } from './hand-over/client-ends.ts';
 import { buildFakeClient } from './hand-over/clients/build.ts';
 import { formatRestartCase, restartCases } from './hand-over/guard-restarts.ts';
+import { formatOldFilesCase, oldFilesCases } from './hand-over/old-files.ts';
 import { runIsolated } from './isolate.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
 
@@ -30,6 +31,7 @@ const selected = process.env['BATON_RIG_SAMPLE']
   : [
       ...cases.map(formatCase),
       ...restartCases.map(formatRestartCase),
+      ...oldFilesCases.map(formatOldFilesCase),
       ...endCases.map(formatEndCase),
     ];
 let prysmBuild: Promise<unknown> | undefined;

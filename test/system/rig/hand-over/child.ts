@@ -8,6 +8,7 @@ import { endCases, formatEndCase, tryClientEnds } from './client-ends.ts';
 import { startControlPlane } from './control-plane.ts';
 import { tryForeignKey } from './foreign-key.ts';
 import { formatRestartCase, restartCases, tryGuardRestarts } from './guard-restarts.ts';
+import { formatOldFilesCase, oldFilesCases, tryOldFiles } from './old-files.ts';
 import { clientLog } from './site.ts';
 import { Trial } from './trial.ts';
 import { ValidatorMachine } from './validator-machine.ts';
@@ -28,6 +29,7 @@ const main = async (): Promise<string[]> => {
   const row =
     cases.find((candidate) => formatCase(candidate) === values.case) ??
     endCases.find((candidate) => formatEndCase(candidate) === values.case) ??
+    oldFilesCases.find((candidate) => formatOldFilesCase(candidate) === values.case) ??
     restartCases.find((candidate) => formatRestartCase(candidate) === values.case);
   if (!row) throw new Error(`no case ${values.case}`);
   setUpNetwork();
@@ -38,11 +40,12 @@ const main = async (): Promise<string[]> => {
   const parts = { site, controlPlane, amber, log };
   const run = (): Promise<string[]> => {
     if ('state' in row) return new Trial({ ...row, ...parts, birch }).run();
+    if ('play' in row) return tryOldFiles(row, { ...parts, birch });
     if ('runsOnce' in row) return tryClientEnds({ ...row, ...parts });
     return (row.hasForeignKey ? tryForeignKey : tryGuardRestarts)({ ...row, ...parts });
   };
   const faults = await run().catch((error: unknown) => [String(error)]);
-  for (const machine of 'state' in row ? [amber, birch] : [amber]) {
+  for (const machine of 'state' in row || 'play' in row ? [amber, birch] : [amber]) {
     const { stdout: clientLines } = await machine.sh(`tail -n 50 ${clientLog}`);
     writeFileSync(
       join(values.dir, `${machine.name}.journal`),

@@ -8,6 +8,7 @@ import { createRecords } from '../../../../adapters/aws/stores/records.ts';
 import { systemClock as clock } from '../../../../adapters/os/clock.ts';
 import { getChain } from '../../../../chains/registries/chains.ts';
 import { ids } from '../../../../cli/operations/sandbox/enrol.ts';
+import type { ClientInfo } from '../../../../core/guard/client.ts';
 import { nextVersion } from '../../../../core/guard/member.ts';
 import { attemptId, executionName, type Term } from '../../../../core/safety/ids.ts';
 import {
@@ -40,6 +41,7 @@ export interface ControlPlane {
   /** The guard's configuration, apart from its chain and paths. */
   getGuardConfig(name: NodeName): object;
   getEnvironment(name: NodeName): Record<string, string>;
+  readClient(name: NodeName): Promise<ClientInfo | undefined>;
   /** Gives amber the key. */
   enrol(): Promise<void>;
   /** Moves the key to birch. */
@@ -137,6 +139,7 @@ export const startControlPlane = async (site: Site, custody: Custody): Promise<C
 
   return {
     ...(custody === 'gate' ? withArbiter : withLease),
+    readClient: (name) => createRecords(table).readClient(validator, ids[name]),
     getGuardConfig: (name) => ({
       validator,
       node: ids[name],

@@ -42,6 +42,8 @@ export interface Site {
   readHead(): Promise<number>;
   /** The duties that this machine's client has signed, or has had signed. */
   listDuties(node: RigNode): string[];
+  /** The double signatures that a real chain has recorded. */
+  countEvidence?(): Promise<number>;
   /** The last duty in the client's own sign state. */
   readSignState?(node: RigNode): number;
   /** Only where each node keeps keys of its own: makes the chain accept birch's. */

@@ -89,6 +89,7 @@ export const createCometbftSite = async (
       rpc: net.getRpcUrl(indices[name]),
     }),
     readHead: () => net.head(),
+    countEvidence: async () => net.evidence(1, await net.head()),
     listDuties: (node) => listLoggedDuties(node, /igned and pushed vote.*?Vote\{\S+ (\S+) /g),
     readSignState: (node) =>
       Number(/\d+/.exec(readFile(node, `${home}/data/priv_validator_state.json`))),
