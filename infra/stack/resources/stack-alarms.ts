@@ -34,7 +34,8 @@ const regionThrottles = metric('AWS/Lambda', 'Throttles', {}, 'Sum');
 
 const maintenanceDescription =
   'baton status - A standby, a guard or a fence needs attention. ' +
-  'Nothing is down yet, so this can wait for working hours. Risk of two signers: no.';
+  'Nothing is down yet, so this can wait for working hours. Risk of two signers: only if a ' +
+  'standby has its own key, which cannot wait and also fires NeedsPerson.';
 
 const anyAlarm = (ids: readonly string[]): Intrinsic =>
   sub(ids.map((id) => 'ALARM("${' + id + '}")').join(' OR '));
@@ -78,8 +79,9 @@ export const stackAlarms = {
       AlarmDescription: withRunbook(
         'ValidatorNeedsHuman',
         'baton status - A validator needs attention now. Baton also sends a page that names each ' +
-          'one. This alarm fires even if those pages cannot be sent. Risk of two signers: no. ' +
-          'TwoSignersSuspected fires separately.',
+          'one. This alarm fires even if those pages cannot be sent. Risk of two signers: only ' +
+          'if a standby has its own key, a node was cloned, or the fleet is frozen over a ' +
+          'suspected double signature. The status shows each of these.',
       ),
       AlarmRule: anyAlarm(validatorAlarms),
       // The survey sees a pause within a minute. After a resume, FleetPaused stays in alarm for two

@@ -126,8 +126,9 @@ export const survey = {
     description:
       'baton status - For 2 minutes, a validator has been in a state that Baton has not resolved ' +
       'by itself. It is in phase FENCING or FENCED with no failover running, an item is ' +
-      "unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the " +
-      'status names a cloned node or a suspected double signature.',
+      "unreadable, or the holder's guard reports distress. Risk of two signers: only if a " +
+      'standby has its own key, a node was cloned, or the fleet is frozen over a suspected ' +
+      'double signature.',
     ...gauge('NeedsPerson', 2),
   }),
   ...alarm('GuardSilent', {
@@ -147,7 +148,8 @@ export const survey = {
   ...alarm('StandbyNotReady', {
     description:
       'baton status - A standby has been unable to take over for 15 minutes. It is not synced, ' +
-      'lags behind, runs an incompatible build, or reports distress. Risk of two signers: no.',
+      'lags behind, runs an incompatible build, or reports distress. Risk of two signers: only ' +
+      'if a standby has its own key, which also fires NeedsPerson.',
     ...gauge('StandbysNotReady', 15),
   }),
   ...alarm('ApprovalWaiting', {

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { maintenanceAlarms, validatorAlarms } from '../../../core/fleet/alarms.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { listAlarms, home, homeWith } from './stack.ts';
 
@@ -136,7 +137,7 @@ describe('descriptions of the alarms', () => {
   test.each([...alarms])('%s', (id, { description }) => {
     const [first = ''] = description.split(' - ');
     expect(findUsageErrors(first)).toEqual([]);
-    expect(description).toMatch(/ Risk of two signers: (no|YES|see the red alarm)\b/);
+    expect(description).toMatch(/ Risk of two signers: (no|YES|only if)\b/);
     expect(description.endsWith(` Runbook: docs/runbooks/${id}.md`)).toBe(true);
     expect(description.length).toBeLessThanOrEqual(1024);
   });
@@ -155,5 +156,34 @@ describe('descriptions of the alarms', () => {
       .map(({ id }) => id);
     expect(yes.toSorted()).toEqual(['TableUnsafe', 'TwoSignersSuspected']);
     expect([...bold].sort()).toEqual([...yes].sort());
+  });
+});
+
+describe('the risk of two signers', () => {
+  const answers = ['no', 'only', 'yes'];
+  const causes = ['own key', 'cloned', 'frozen'];
+  const readRisk = (text = ''): { level: number; causes: string[] } => {
+    const [, answer = '', rest = ''] = /Risk of two signers[:\s*]+(\w+)(.*)/.exec(text) ?? [];
+    const level = answers.indexOf(answer.toLowerCase());
+    return { level, causes: causes.filter((cause) => rest.includes(cause)) };
+  };
+  const readRunbook = (alarm: string) => readRisk(runbooks.find(({ id }) => id === alarm)?.text);
+  const groups = {
+    ValidatorNeedsHuman: validatorAlarms,
+    FleetNeedsCare: maintenanceAlarms,
+    MaintenanceDue: maintenanceAlarms,
+  };
+
+  test.each([...alarms])('is the same in the description and runbook of %s', (id, alarm) => {
+    expect(readRisk(alarm.description)).toEqual(readRunbook(id));
+    if (alarm.kind === 'composite') expect(groups).toHaveProperty(id);
+  });
+
+  test.each(Object.entries(groups))('of %s covers the alarms that it stands for', (id, members) => {
+    const risks = members.map(readRunbook);
+    expect(readRunbook(id)).toEqual({
+      level: Math.max(...risks.map(({ level }) => level)),
+      causes: causes.filter((cause) => risks.some((risk) => risk.causes.includes(cause))),
+    });
   });
 });
