@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
 import { birch, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/guard-harness.ts';
@@ -75,6 +75,20 @@ describe('a starting guard', () => {
       expect(harness.stored).toEqual({ ...stored(), rival: harness.rivalMarks.at(-1) });
     });
   });
+  test.each([true, false])(
+    'after giving up its term, drops its record only on a copied disk: %s',
+    async (isCopy) => {
+      const report = stored({ signing: false, relinquished: { term: t(2), watermark: null } });
+      const memory = new TestMemory(isCopy ? undefined : report);
+      const deleteTermRecord = vi.fn();
+      await withGuard({ stored: report, memory, deleteTermRecord }, async (harness) => {
+        harness.lease = fencing();
+        await harness.during(90_000);
+        expect(harness.stored).toMatchObject({ writer: me });
+        expect(deleteTermRecord).toHaveBeenCalledTimes(isCopy ? 1 : 0);
+      });
+    },
+  );
   test('on a copied disk never opens the declared term, and reports no last duty', async () => {
     await withGuard({ stored: stored(), memory: new TestMemory(undefined) }, async (harness) => {
       await harness.during(60_000);

@@ -7,7 +7,7 @@ import { MemberStore } from '../adapters/aws/stores/members.ts';
 import { createRecords } from '../adapters/aws/stores/records.ts';
 import { TableCheck } from '../adapters/aws/stores/table.ts';
 import { getNodeCode } from '../chains/registries/nodes.ts';
-import { invalidateTermRecord } from '../chains/shared/node/term-record.ts';
+import { invalidateTermRecord, TermRecordFile } from '../chains/shared/node/term-record.ts';
 import { StateFile } from '../chains/shared/signer/watermark-file.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
 import type { KeyFiles } from '../core/guard/key-files.ts';
@@ -143,9 +143,10 @@ export const createSharedParts = (
       boot: identifyBoot(thisMachine),
     }),
     deleteWatermark: () => {
+      invalidateTermRecord(stateDir);
       state.remove();
-      invalidateTermRecord(config.paths.stateDir);
     },
+    deleteTermRecord: () => new TermRecordFile(stateDir).remove(),
     read: (signal) => records.readReport(config.validator, config.node, signal),
     write: (report, condition, signal) => records.writeReport(report, condition, signal),
     markRival: (report, rival, signal) => records.markRival(report, rival, signal),

@@ -75,6 +75,8 @@ export interface ReporterOptions {
   readonly memory: WriterStore;
   /** Deletes a watermark that is older than the node's last report. */
   readonly deleteWatermark: () => void;
+  /** Withdraws a driver's claim that its history of a term is complete. */
+  readonly deleteTermRecord?: () => void;
   /** Rejects while something that the validator's unit launched may still sign. */
   readonly confirmStop?: (() => Promise<void>) | undefined;
   /** What the key inventory shows. Releases depend on it, so no other distress may hide it. */
@@ -338,8 +340,11 @@ export class Reporter {
     // A term that is given up at start counts as proof like any other, so the stop must be
     // confirmed.
     if (lost.relinquished && confirmStop) await confirmStop();
-    if (lost.relinquished && this.lastReport && !isFromThisDisk(this.lastReport, record))
-      deleteWatermark();
+    if (this.isAwaitingTakeover && this.lastReport && !isFromThisDisk(this.lastReport, record)) {
+      // Also for a term that was already given up, because a term in place would continue it.
+      this.#options.deleteTermRecord?.();
+      if (lost.relinquished) deleteWatermark();
+    }
     const next = this.#buildReport({ ...lost, ...changes });
     const condition = buildReportCondition(this.#state);
     const takeover = this.isAwaitingTakeover

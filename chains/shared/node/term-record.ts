@@ -1,9 +1,9 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { logUnlessMissing } from '../../../adapters/os/failure-log.ts';
 import { term } from '../../../core/safety/ids.ts';
-import { replaceDurably } from '../../../adapters/os/durable.ts';
+import { replaceDurably, syncFolder } from '../../../adapters/os/durable.ts';
 
 /**
  * For signers and daemons that keep their own signing history: which term that history belongs to, and whether
@@ -50,11 +50,19 @@ export class TermRecordFile {
       description: 'the record of the term',
     });
   }
+
+  /** Durable on return. */
+  remove(): void {
+    const file = join(this.#folder, fileName);
+    if (!existsSync(file)) return;
+    rmSync(file);
+    syncFolder(this.#folder);
+  }
 }
 
 /** For a disk that was restored from a snapshot, which lacks what was signed since. */
 export const invalidateTermRecord = (stateDir: string): void => {
-  rmSync(join(stateDir, fileName), { force: true });
+  new TermRecordFile(stateDir).remove();
   // Blanked, not deleted: without the file, the disk would look like a new one on which nothing was
   // signed.
   writeFileSync(join(stateDir, 'own-vote.json'), '\n', { mode: 0o600 });

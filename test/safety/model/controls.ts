@@ -171,6 +171,7 @@ export const controls: readonly Control[] = [
     'early',
   ),
   inPlace('in-place-stale-disk', 'a restored disk continues its history', 'stale-disk'),
+  inPlace('in-place-kept-record', 'the record of a term outlives its watermark', 'kept-record'),
   inPlace('in-place-any-record', 'the history of any earlier term is continued', 'any-record'),
   wayBack('way-back-stale', 'the record of an approval counts in a later term', 'stale'),
   wayBack('way-back-repeated', 'a way back has a way back of its own', 'repeated'),

@@ -16,10 +16,10 @@ import { getNodeName } from './fence/world.ts';
 /**
  * A holder that gets a term in place signs below that term's starting watermark. One key has one
  * duty, which every starting watermark forbids once it is due. It must be signed at most
- * once, through moves, terms that nobody opens, and restored disks.
+ * once, through moves, terms that nobody opens, failed writes, and restored disks.
  */
 
-export type InPlaceBug = 'stale-disk' | 'any-record';
+export type InPlaceBug = 'stale-disk' | 'kept-record' | 'any-record';
 
 const maxTerm = 6;
 
@@ -28,8 +28,10 @@ interface Signer {
   readonly isCovered: boolean;
   readonly recorded: Term | null;
   readonly isOpen: boolean;
-  /** A guard that finds its disk restored gives up the terms so far. */
-  readonly lostUntil: number;
+  readonly hasWatermark: boolean;
+  /** The last term that it opened. This and the next are in its report, so no restore changes them. */
+  readonly declared: number;
+  readonly isGivenUp: boolean;
 }
 
 interface World {
@@ -42,9 +44,23 @@ interface World {
   readonly signatures: number;
 }
 
-const unused: Signer = { isCovered: false, recorded: null, isOpen: false, lostUntil: 0 };
+const unused: Signer = {
+  isCovered: false,
+  recorded: null,
+  isOpen: false,
+  hasWatermark: false,
+  declared: 0,
+  isGivenUp: true,
+};
+const openIn = (term: Term): Omit<Signer, 'isCovered'> => ({
+  recorded: term,
+  isOpen: true,
+  hasWatermark: true,
+  declared: term,
+  isGivenUp: false,
+});
 const initialSigners: World['signers'] = {
-  [amber]: { ...unused, recorded: 1 as Term, isOpen: true },
+  [amber]: { ...unused, ...openIn(1 as Term) },
   [birch]: unused,
 };
 
@@ -82,18 +98,41 @@ const listSignerSteps = (world: World, id: NodeId, bug: InPlaceBug | null): Step
       signatures: world.signatures + signed,
     },
   });
-  const recorded = bug === 'stale-disk' ? (initialSigners[id]?.recorded ?? null) : null;
+  // The guard that starts on it (guard/reporting/reporter.ts).
+  const restored = {
+    isOpen: false,
+    isCovered: false,
+    isGivenUp: true,
+    hasWatermark: signer.isGivenUp,
+    recorded: bug === 'stale-disk' ? signer.recorded : null,
+  };
   const steps = [
     act('closes its gate', { isOpen: false }),
-    act('is restored from a snapshot', { ...unused, recorded, lostUntil: lease.term }),
+    act('is restored from a snapshot', restored),
+    act('gets an old history back, without its watermark', {
+      isOpen: false,
+      isCovered: false,
+      hasWatermark: false,
+    }),
   ];
-  if (world.isDue && signer.isOpen && !signer.isCovered)
-    steps.push(act('signs', { isCovered: true }, 1));
-  if (lease.holder === id && lease.phase === 'RELEASED' && lease.term > signer.lostUntil) {
-    const own = bug === 'any-record' && signer.recorded ? from : signer.recorded;
-    const continues = from !== null && mayContinue({ from }, lease.term, own);
+  if (lease.term > signer.declared)
+    steps.push(act('relinquishes', { isOpen: false, isGivenUp: true }));
+  if (world.isDue && signer.isOpen && !signer.isCovered) {
+    const { describe, to } = act('signs', { isCovered: true }, 1);
+    // The margin of a starting watermark covers the moments until the holder sees the new term.
+    const isForbidden = world.isForbidden || lease.term > signer.declared;
+    steps.push({ describe, to: { ...to, isForbidden } });
+  }
+  const mayOpen = lease.term > signer.declared || (signer.hasWatermark && !signer.isGivenUp);
+  if (lease.holder === id && lease.phase === 'RELEASED' && mayOpen) {
+    // The driver's `prepare` writes the watermark, and only then the history.
+    const recorded = signer.hasWatermark || bug === 'kept-record' ? signer.recorded : null;
+    steps.push(act('fails to raise its history', { isOpen: false, hasWatermark: true, recorded }));
+    const own = bug === 'any-record' && recorded ? from : recorded;
+    const continues =
+      signer.hasWatermark && from !== null && mayContinue({ from }, lease.term, own);
     const isCovered = signer.isCovered || (world.isForbidden && !continues);
-    steps.push(act(`opens term ${lease.term}`, { isOpen: true, isCovered, recorded: lease.term }));
+    steps.push(act(`opens term ${lease.term}`, { ...openIn(lease.term), isCovered }));
   }
   return steps;
 };

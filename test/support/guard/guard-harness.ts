@@ -225,6 +225,7 @@ export const withGuard = async (
     stored?: NodeReport | undefined;
     deadlineTickMs?: number;
     writer?: string;
+    deleteTermRecord?: () => void;
     memory?: WriterStore;
     home?: Partial<HomeTable>;
     highestTermSeen?: number;
@@ -305,6 +306,7 @@ export const withGuard = async (
     clock,
     writer: options.writer ?? 'a'.repeat(32),
     memory: harness.memory,
+    deleteTermRecord: options.deleteTermRecord,
     deleteWatermark: () => {
       driver.log.push('forget');
       driver.lost = true;
