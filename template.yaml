@@ -1832,7 +1832,10 @@ Resources:
                 Action: ec2:StopInstances
                 Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
                 Condition: { StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName } }
-              - { Sid: SeePower, Effect: Allow, Action: ec2:DescribeInstances, Resource: '*' }
+              - Sid: SeePower
+                Effect: Allow
+                Action: [ ec2:DescribeInstances, ec2:DescribeInstanceTypes ]
+                Resource: '*'
               - Sid: ReadPowerSecrets
                 Effect: Allow
                 Action: ssm:GetParameter
@@ -2166,7 +2169,8 @@ Resources:
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence-test#*, config##switch#*, fence##cut#server#*, config##order#* ] }
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [ fence-test#*, config##switch#*, config##stop-loss#*, fence##cut#server#*, config##order#* ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CallGuards
                 Effect: Allow
@@ -2203,7 +2207,7 @@ Resources:
                 Condition: { StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName } }
               - Sid: SeePower
                 Effect: Allow
-                Action: [ ec2:DescribeInstances, ec2:DescribeSpotInstanceRequests ]
+                Action: [ ec2:DescribeInstances, ec2:DescribeInstanceTypes, ec2:DescribeSpotInstanceRequests ]
                 Resource: '*'
               - Sid: ReadPowerSecrets
                 Effect: Allow
@@ -3959,7 +3963,7 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-NeedsPerson
       AlarmDescription: !Join
         - ' '
-        - - "baton status - For 2 minutes, a validator has been in a state that Baton has not resolved by itself. It is in phase FENCING or FENCED with no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the status names a cloned node or a suspected double signature."
+        - - "baton status - For 2 minutes, a validator has been in a state that Baton has not resolved by itself. It is in phase FENCING or FENCED with no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: only if a standby has its own key, a node was cloned, or the fleet is frozen over a suspected double signature."
           - !If [ HasRunbooks, !Sub 'Runbook: ${RunbooksUrl}NeedsPerson.md', 'Runbook: docs/runbooks/NeedsPerson.md' ]
       Namespace: Baton
       MetricName: NeedsPerson
@@ -4023,7 +4027,7 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-StandbyNotReady
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - A standby has been unable to take over for 15 minutes. It is not synced, lags behind, runs an incompatible build, or reports distress. Risk of two signers: no.'
+        - - 'baton status - A standby has been unable to take over for 15 minutes. It is not synced, lags behind, runs an incompatible build, or reports distress. Risk of two signers: only if a standby has its own key, which also fires NeedsPerson.'
           - !If
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}StandbyNotReady.md'
@@ -7271,7 +7275,7 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-ValidatorNeedsHuman
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - A validator needs attention now. Baton also sends a page that names each one. This alarm fires even if those pages cannot be sent. Risk of two signers: no. TwoSignersSuspected fires separately.'
+        - - 'baton status - A validator needs attention now. Baton also sends a page that names each one. This alarm fires even if those pages cannot be sent. Risk of two signers: only if a standby has its own key, a node was cloned, or the fleet is frozen over a suspected double signature. The status shows each of these.'
           - !If
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}ValidatorNeedsHuman.md'
@@ -7290,7 +7294,7 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-FleetNeedsCare
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - A standby, a guard or a fence needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no.'
+        - - 'baton status - A standby, a guard or a fence needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: only if a standby has its own key, which cannot wait and also fires NeedsPerson.'
           - !If
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}FleetNeedsCare.md'
@@ -7305,7 +7309,7 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-MaintenanceDue
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - A standby, a guard or a fence needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no.'
+        - - 'baton status - A standby, a guard or a fence needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: only if a standby has its own key, which cannot wait and also fires NeedsPerson.'
           - !If
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}MaintenanceDue.md'

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { NodeConfig, ValidatorConfig } from '../config/config.ts';
 import { describeUnconfirmed, getPowerConfig, isProviderPower } from '../config/power.ts';
 import { powerErrorCodes } from '../failover/fencing/power-errors.ts';
+import type { StopLoss } from '../failover/fencing/stop-loss.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
 import { acceptsEvidence } from '../safety/proofs.ts';
@@ -26,6 +27,8 @@ export interface PowerTest {
   readonly how: string;
   /** A risk that does not keep the switch from working. */
   readonly warning?: string;
+  /** Only from EC2. */
+  readonly loss?: StopLoss;
 }
 
 export const powerTestCodes = ['works', ...powerErrorCodes] as const;

@@ -17,8 +17,10 @@ import { endWithPeriod } from '../../core/format.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { inspectNode } from './inspect-node.ts';
 import { getPowerSwitch } from '../../adapters/power/select.ts';
+import type { StopLoss } from '../../core/failover/fencing/stop-loss.ts';
+import { describeStopLosses } from '../../core/view/stop-loss.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { logFailure } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 
 /**
  * Tests one validator's fences, as far as possible without stopping anything. An error in one fence
@@ -73,6 +75,17 @@ const testStopCommand = async ({
   return { code: 'CommandNotRun', how: 'The agent did not run the command in time.' };
 };
 
+/** A loss does not fail the test. It is part of `how`, because releases before 0.5.0 reject `warning`. */
+const withStopLoss = (how: string, name: string, loss: StopLoss): string =>
+  [
+    how,
+    describeStopLosses([{ name, loss }]),
+    loss.disks === 'unknown' &&
+      'The check needs ec2:DescribeInstanceTypes, which baton upgrade grants.',
+  ]
+    .filter(Boolean)
+    .join(' ');
+
 const testPowerSwitch = async ({
   deps,
   config,
@@ -83,11 +96,17 @@ const testPowerSwitch = async ({
   const nodeConfig = config.nodes.find(({ id }) => id === node);
   const power = nodeConfig && getPowerConfig(nodeConfig);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
-  const { works, code, ...details } = await getPowerSwitch(
+  const { works, code, loss, ...details } = await getPowerSwitch(
     deps,
     power,
     findNodeSite(config, node),
   ).test({ validator: config.id, node, term, power }, signal);
+  if (loss) {
+    await deps.records.machines
+      .writeStopLoss(node, loss, signal)
+      .catch(logAndReturn(`Recording what a stop of ${node} loses`, undefined));
+    return { code, how: withStopLoss(details.how, nodeConfig.name, loss) };
+  }
   if (
     works &&
     isProviderPower(power) &&

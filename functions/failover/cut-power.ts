@@ -35,6 +35,7 @@ import type { Proof } from '../../core/safety/proofs.ts';
 import { findLostMachine, readMachineRequest } from '../queries/incident.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
 import { announceCut, explainArrival } from './announce-cut.ts';
+import { awaitReboot } from './await-reboot.ts';
 import { noProof, type CutObstacle, type ProofSearch } from './proof-search.ts';
 import { recordCut } from './record-cut.ts';
 import { readServerProof } from './server-proof.ts';
@@ -141,7 +142,9 @@ const checkNeighbours = async (search: ProofSearch): Promise<Refusal | null> => 
 /** Returns null if the power may be cut now. */
 const checkCut = async (search: ProofSearch): Promise<Refusal | null> => {
   if (search.pass.progress.cutMs === undefined) {
-    const decision = decidePowerCut(await readSignsOfLife(search));
+    const life = await readSignsOfLife(search);
+    const usual = decidePowerCut(life);
+    const decision = usual.action === 'cut' ? await awaitReboot(search, life) : usual;
     if (decision.action === 'wait') return { reason: decision.reason };
     if (decision.action === 'spare') {
       return { reason: decision.reason, obstacle: { kind: 'holder-signs' } };

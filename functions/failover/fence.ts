@@ -35,7 +35,7 @@ const maxPassMs = 15_000;
  * minutes.
  */
 const deadlinesWhileStopping = 12;
-/** After the normal deadline, EC2 is polled less often. */
+/** A wait of minutes, for EC2 or for a reboot, needs fewer polls. */
 const latePollMs = durationMs(1_000);
 /**
  * A live guard relinquishes on its next lease read, and the validator is down until Fence sees
@@ -49,7 +49,7 @@ const quickCutMs = 1_200;
 const maxRequestMs = 30_000;
 
 const getPollMs = (
-  { fencePollMs, fenceDeadlineMs }: Timing,
+  { fencePollMs, fenceDeadlineMs, powerOffAfterMs }: Timing,
   state: {
     readonly pass: Pass;
     readonly report: NodeReport | undefined;
@@ -57,6 +57,8 @@ const getPollMs = (
   },
 ): number => {
   if (state.pass.stopping === true && state.waitedMs >= fenceDeadlineMs) return latePollMs;
+  const awaitsReboot = state.waitedMs < (state.pass.progress.rebootEndMs ?? 0);
+  if (awaitsReboot && state.waitedMs >= powerOffAfterMs) return latePollMs;
   const mayRelinquish =
     state.report !== undefined && !isSameReport(state.report, state.pass.silence);
   const isJustCut = state.waitedMs - (state.pass.progress.cutMs ?? -Infinity) < quickCutMs;
@@ -87,8 +89,9 @@ const getDeadlineMs = (
   // If the policy accepts attestation, request it at the normal deadline instead of waiting for
   // EC2.
   const waitsForEc2 = stopping === true && (!policy.evidence.includes('attested') || isAttested);
-  // A cut that had to wait for a neighbour or an approval still gets its full time.
-  const fromMs = progress.blockedMs === undefined ? 0 : (progress.cutMs ?? 0);
+  // A cut that had to wait for a neighbour, an approval or a reboot still gets its full time.
+  const unblockedMs = progress.blockedMs === undefined ? 0 : (progress.cutMs ?? 0);
+  const fromMs = Math.max(unblockedMs, progress.rebootEndMs ?? 0);
   const deadlineMs = fromMs + timing.fenceDeadlineMs * (waitsForEc2 ? deadlinesWhileStopping : 1);
   return Math.max(deadlineMs, progress.switchDueMs ?? 0);
 };

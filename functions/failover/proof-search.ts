@@ -50,6 +50,8 @@ export interface Pass {
   machineRequest?: MachineRequest<ApprovalRecord> | undefined;
   isPingFinished?: boolean;
   instanceState?: string;
+  /** Read once in a pass, so that an operator's own stop ends the wait. */
+  rebootWaitMs?: number | undefined;
   /** The last reading of a controller or webhook that gave no proof. */
   lastPowerRead?: { readonly waitedMs: number; readonly proof: Proof };
   readonly progress: FenceProgress;

@@ -53,7 +53,7 @@ export interface Deps {
   readonly directory: Pick<Directory, 'read'>;
   readonly grants: Pick<Grants, 'list' | 'revoke'>;
   readonly expiringItems: ExpiringItems;
-  readonly power: Pick<Power, 'off' | 'on' | 'describe' | 'state' | 'test'>;
+  readonly power: Pick<Power, 'off' | 'on' | 'describe' | 'state' | 'previewStop' | 'test'>;
   /** Power switches for machines outside EC2. */
   readonly remotePower: RemoteSwitches;
   readonly inspectCommand: Pick<Command, 'sendOnce' | 'result'>;

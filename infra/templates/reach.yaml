@@ -119,7 +119,7 @@ Resources:
                   StringEquals: { ec2:ResourceTag/baton: !Ref HomeStack }
               - Sid: SeePower
                 Effect: Allow
-                Action: ec2:DescribeInstances
+                Action: [ec2:DescribeInstances, ec2:DescribeInstanceTypes]
                 Resource: '*'
               - Sid: NeverOtherRegions
                 Effect: Deny
@@ -235,7 +235,7 @@ Resources:
                   StringEquals: { ec2:ResourceTag/baton: !Ref HomeStack }
               - Sid: SeePower
                 Effect: Allow
-                Action: [ec2:DescribeInstances, ec2:DescribeSpotInstanceRequests]
+                Action: [ec2:DescribeInstances, ec2:DescribeInstanceTypes, ec2:DescribeSpotInstanceRequests]
                 Resource: '*'
               - Sid: NeverOtherRegions
                 Effect: Deny

@@ -48,6 +48,7 @@ const setUp = async (
       settleMs: options.settleMs ?? 0,
       lagMs: options.lagMs ?? 0,
       launched: launchedBy,
+      eraseLocalDisks: () => log.push('erase'),
     }),
   ]);
   const client = new EC2Client({
@@ -121,7 +122,7 @@ describe('a stop order', () => {
 describe('the fence test', () => {
   test('stops nothing', async () => {
     const { log, power } = await setUp();
-    expect(await power.test(amber)).toEqual({
+    expect(await power.test(amber)).toMatchObject({
       works: true,
       code: 'works',
       how: wording(),
@@ -205,4 +206,16 @@ describe('a start order', () => {
       fix: expect.stringMatching(/reach\.yaml.*start-instances.*--region eu-west-1/) as string,
     });
   });
+});
+
+test.each<[Launched, string, boolean]>([
+  [{}, 'none', false],
+  [{ address: 'assigned' }, 'none', true],
+  [{ type: 'i4i.large', address: 'elastic' }, 'erased', false],
+])('the test of %j predicts what a stop loses', async (launched, disks, losesAddress) => {
+  const { power, log } = await setUp(launched);
+  expect(await power.test(amber)).toMatchObject({ works: true, loss: { disks, losesAddress } });
+  await power.off(amber);
+  await expect.poll(() => power.state(amber)).toBe('stopped');
+  expect(log.includes('erase')).toBe(disks === 'erased');
 });

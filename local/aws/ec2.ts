@@ -10,8 +10,23 @@ import { ServiceError, getText, type Service } from './server.ts';
 
 export type InstanceState = 'pending' | 'running' | 'stopping' | 'stopped' | 'terminated';
 
+const localDisksByType = {
+  'm7i.large': false,
+  'm6id.large': true,
+  'i4i.large': true,
+  'i4i.metal': true,
+  'x8g.large': false,
+};
+const defaultType = 'm7i.large';
+
+/** A stop erases them, and a reboot does not. */
+export const hasLocalDisks = ({ type = defaultType }: Launched): boolean => localDisksByType[type];
+
 /** How an instance was launched, if it is not a plain on-demand one with an EBS root. */
 export interface Launched {
+  readonly type?: keyof typeof localDisksByType;
+  /** A stop releases an `assigned` public address. */
+  readonly address?: 'assigned' | 'elastic';
   readonly hibernates?: boolean;
   /** Stop protection. */
   readonly protected?: boolean;
@@ -34,6 +49,7 @@ export interface Ec2Options {
   /** How far DescribeInstances lags. Responses to stop requests are always current. */
   readonly lagMs?: number;
   readonly launched?: Readonly<Record<string, Launched>>;
+  readonly eraseLocalDisks?: (id: string) => void;
 }
 
 /** The instances behind the API: machines of the local cloud, or those of the simulator. */
@@ -44,7 +60,7 @@ export interface Instances {
   /** Starts to boot the instance, if it is stopped. */
   start(id: string): { previous: InstanceState; current: InstanceState };
   /** What DescribeInstances shows, which may be stale. */
-  view(id: string): Launched & Partial<MachineRecord> & { state: InstanceState };
+  view(id: string): Launched & Partial<MachineRecord> & { state: InstanceState; stops?: number };
 }
 
 const toSpotRequestId = (id: string): string => id.replace(/^i-/, 'sir-');
@@ -88,12 +104,33 @@ const requireInstance = (instances: Instances, id: string): void => {
   }
 };
 
+const describeAddress = ({
+  address,
+  state,
+  account,
+  stops = 0,
+}: ReturnType<Instances['view']>): object | undefined => {
+  if (address === 'elastic')
+    return { IpOwnerId: account ?? '123456789012', PublicIp: '198.51.100.1' };
+  if (address === undefined || state === 'stopped' || state === 'terminated') return undefined;
+  return { IpOwnerId: 'amazon', PublicIp: `203.0.113.${stops + 1}` };
+};
+
+const describeType = (type: string): object => {
+  const hasDisks = new Map(Object.entries(localDisksByType)).get(type);
+  if (hasDisks === undefined)
+    throw new ServiceError('InvalidInstanceType', `${type} does not exist`);
+  return { InstanceType: type, InstanceStorageSupported: hasDisks };
+};
+
 const describeInstance = (id: string, view: ReturnType<Instances['view']>): object => {
   const { state, reason, role } = view;
   const tags = Object.entries({ baton: view.tag, 'aws:autoscaling:groupName': view.group });
   return {
     InstanceId: id,
     State: { Name: state },
+    InstanceType: view.type ?? defaultType,
+    NetworkInterfaces: [{ Association: describeAddress(view) }],
     IamInstanceProfile: role && { Arn: `arn:aws:iam::${view.account}:instance-profile/${role}` },
     RootDeviceType: view.instanceStore ? 'instance-store' : 'ebs',
     HibernationOptions: { Configured: view.hibernates === true },
@@ -114,12 +151,17 @@ const startInstance = (instances: Instances, id: string): object => {
   return { InstanceId: id, PreviousState: { Name: previous }, CurrentState: { Name: current } };
 };
 
-/** StartInstances, StopInstances and DescribeInstances, in the shapes of the SDK. */
+/** Starts, stops and describes instances and their types, in the shapes of the SDK. */
 export const serveInstances = (
   instances: Instances,
   action: string,
-  { InstanceIds: ids = [], DryRun }: { InstanceIds?: readonly string[]; DryRun?: boolean },
+  {
+    InstanceIds: ids = [],
+    InstanceTypes: types = [],
+    DryRun,
+  }: { InstanceIds?: readonly string[]; InstanceTypes?: readonly string[]; DryRun?: boolean },
 ): object => {
+  if (action === 'DescribeInstanceTypes') return { InstanceTypes: types.map(describeType) };
   if (ids.length === 0) throw new ServiceError('MissingParameter', 'InstanceId is missing');
   for (const id of ids) requireInstance(instances, id);
   if (action === 'DescribeInstances') {
@@ -154,6 +196,8 @@ const xmlNames: Readonly<Record<string, string>> = {
   StartingInstances: 'instancesSet',
   StoppingInstances: 'instancesSet',
   SpotInstanceRequests: 'spotInstanceRequestSet',
+  InstanceTypes: 'instanceTypeSet',
+  NetworkInterfaces: 'networkInterfaceSet',
   State: 'instanceState',
   Tags: 'tagSet',
 };
@@ -174,7 +218,7 @@ class LocalEc2 implements Instances {
   readonly #options: Ec2Options;
   /** The instances that are stopping or starting. */
   readonly #changing = new Map<string, 'stopping' | 'pending'>();
-  readonly #ordered = new Set<string>();
+  readonly #stops = new Map<string, number>();
   /** Each state change, with the time when it was first observed. */
   readonly #history = new Map<
     string,
@@ -217,8 +261,9 @@ class LocalEc2 implements Instances {
     if (refusal) throw refusal;
     if (previous === 'running') {
       this.#changing.set(id, 'stopping');
-      this.#ordered.add(id);
+      this.#stops.set(id, (this.#stops.get(id) ?? 0) + 1);
       const settled = (): void => {
+        if (hasLocalDisks(this.#getLaunched(id))) this.#options.eraseLocalDisks?.(id);
         this.#changing.delete(id);
         this.#getState(id);
       };
@@ -248,9 +293,10 @@ class LocalEc2 implements Instances {
 
   view(id: string): ReturnType<Instances['view']> {
     return {
-      ...(this.#ordered.has(id) && { reason: 'Client.UserInitiatedShutdown' }),
+      ...(this.#stops.has(id) && { reason: 'Client.UserInitiatedShutdown' }),
       ...this.#getLaunched(id),
       ...getMachineRecord(this.#options.machines, id),
+      stops: this.#stops.get(id) ?? 0,
       state: this.#getLaggedState(id),
     };
   }
@@ -285,9 +331,13 @@ class LocalEc2 implements Instances {
         DisableApiStop: { Value: this.#getLaunched(id).protected === true },
       };
     }
-    const ids = Object.keys(input).filter((key) => key.startsWith('InstanceId.'));
+    const getList = (name: string): string[] =>
+      Object.keys(input)
+        .filter((key) => key.startsWith(`${name}.`))
+        .map((key) => getText(input, key));
     return serveInstances(this, action, {
-      InstanceIds: ids.map((key) => getText(input, key)),
+      InstanceIds: getList('InstanceId'),
+      InstanceTypes: getList('InstanceType'),
       DryRun: input['DryRun'] === 'true',
     });
   }

@@ -162,6 +162,10 @@ export class FakeWorld extends StoredWorld {
           spot: false,
         }),
         state: async () => this.powerState,
+        previewStop: async () => ({
+          state: this.powerState,
+          loss: { instanceType: 'm7i.large', disks: 'none', losesAddress: false },
+        }),
         test: async () => this.fences.powerTest,
       },
       workflow: {

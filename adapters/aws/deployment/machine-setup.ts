@@ -24,8 +24,10 @@ import {
   RemoveTagsFromResourceCommand,
   type SSMClient,
 } from '@aws-sdk/client-ssm';
+import type { StopLoss } from '../../../core/failover/fencing/stop-loss.ts';
 import { type NodeId, nodeId } from '../../../core/safety/ids.ts';
 import { type Clock, durationMs } from '../../../core/safety/time.ts';
+import { Power } from '../fencing/power.ts';
 import { retry } from '../poll.ts';
 
 export interface FoundMachine {
@@ -113,6 +115,11 @@ export class MachineSetup {
       role: profile?.InstanceProfile?.Roles?.[0]?.RoleName,
       stack: instance.Tags?.find(({ Key }) => Key === tagKey)?.Value,
     };
+  }
+
+  /** Undefined if EC2 does not describe the instance. Never throws. */
+  async readStopLoss(node: NodeId): Promise<StopLoss | undefined> {
+    return (await new Power({ client: this.#clients.ec2 }).previewStop(node))?.loss;
   }
 
   async attachProfile(node: NodeId, name: string): Promise<void> {

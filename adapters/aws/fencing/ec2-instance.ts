@@ -18,6 +18,14 @@ export const describeInstancesResponse = z
               StateReason: z.object({ Code: z.string().prefault('') }).nullish(),
               HibernationOptions: z.object({ Configured: z.boolean().nullish() }).nullish(),
               InstanceLifecycle: z.string().nullish(),
+              InstanceType: z.string().nullish(),
+              NetworkInterfaces: z
+                .array(
+                  z.object({
+                    Association: z.object({ IpOwnerId: z.string().nullish() }).nullish(),
+                  }),
+                )
+                .nullish(),
               RootDeviceType: z.string().nullish(),
               SpotInstanceRequestId: z.string().nullish(),
               Tags: z

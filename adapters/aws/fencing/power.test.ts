@@ -160,7 +160,7 @@ describe('the test', () => {
   };
   test('is a dry run of the same request, plus a state query', async () => {
     const { sent, tested } = testWith(new Refusal('DryRunOperation'));
-    expect(await tested).toEqual({
+    expect(await tested).toMatchObject({
       works: true,
       code: 'works',
       how: wording(),
@@ -206,7 +206,7 @@ describe('the test', () => {
       '</item>',
       `${tags}</item>`,
     );
-    expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toEqual({
+    expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toMatchObject({
       works: true,
       code: 'works',
       how: wording(),

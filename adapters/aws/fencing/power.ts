@@ -9,6 +9,7 @@ import { logAndReturn } from '../../os/failure-log.ts';
 import { type NamedSite, formatSiteHint } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Ec2StopResponse } from '../../../core/failover/fencing/power-order.ts';
+import type { StopLoss } from '../../../core/failover/fencing/stop-loss.ts';
 import type { PowerTest } from '../../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { Ec2InstanceState } from '../../../core/safety/power-proof.ts';
@@ -19,6 +20,7 @@ import {
 } from './ec2-instance.ts';
 import type { RemoteClients } from '../reach.ts';
 import { withSignal } from '../signal.ts';
+import { readStopLoss } from './stop-loss.ts';
 import { findStopObstacle } from './stoppable.ts';
 
 const stopInstancesResponse = z.object({
@@ -54,6 +56,13 @@ const toInstanceStatus = ({
 interface PowerOptions {
   readonly client: EC2Client;
   readonly elsewhere?: RemoteClients<EC2Client>;
+}
+
+interface PreviewOptions {
+  readonly signal?: AbortSignal;
+  readonly site?: NamedSite | undefined;
+  /** Limits the second request, without which there is still a result. */
+  readonly getTypeSignal?: () => AbortSignal;
 }
 
 /** The EC2 power switch. Only a state that EC2 itself reports can become evidence. */
@@ -140,6 +149,17 @@ export class Power {
     return (await this.describe(node, signal, site)).state;
   }
 
+  /** What a stop would lose. Undefined if EC2 does not describe the instance. Never throws. */
+  async previewStop(
+    node: NodeId,
+    { signal, site, getTypeSignal }: PreviewOptions = {},
+  ): Promise<{ state: string; loss: StopLoss } | undefined> {
+    const instance = await this.#describe(node, signal, site);
+    if (!instance) return undefined;
+    const loss = await readStopLoss(this.#clientAt(site), instance, getTypeSignal?.() ?? signal);
+    return { state: instance.State.Name, loss };
+  }
+
   /**
    * Tests whether this caller could stop the instance, and whether `stopped` would then be a proof.
    * A dry run stops nothing and fails with DryRunOperation if the caller has permission. It checks
@@ -187,6 +207,7 @@ export class Power {
       works: true,
       code: 'works',
       how: `EC2 allows Baton to stop the instance, which is ${instance.State.Name}.${warning}`,
+      loss: await readStopLoss(this.#clientAt(site), instance, signal),
     };
   }
 }

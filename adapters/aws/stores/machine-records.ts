@@ -6,6 +6,7 @@ import {
 } from '../../../core/failover/fencing/fence-progress.ts';
 import { powerCut, type PowerCut } from '../../../core/failover/fencing/power-on.ts';
 import { sharedPower, type SharedPower } from '../../../core/failover/fencing/shared-power.ts';
+import { stopLoss, type StopLoss } from '../../../core/failover/fencing/stop-loss.ts';
 import { listMachines, listValidatorsOn } from '../../../core/failover/placement/machines.ts';
 import { validatorId, type NodeId, type Term, type ValidatorId } from '../../../core/safety/ids.ts';
 import { mapConcurrently } from '../../os/map-concurrently.ts';
@@ -16,6 +17,8 @@ const neighbourList = z.object({ version: z.number(), validators: z.array(valida
 const maxConcurrentWrites = 20;
 /** Under a key that both Fence and Rejoin may write. No validator has the empty id. */
 const sharedPowerKey = (switchKey: string): string => `fence##cut#${switchKey}`;
+/** Under `config#`, which RequestApproval may read. */
+const stopLossKey = (node: NodeId): string => `config##stop-loss#${node}`;
 
 /** The items that decide when a machine is powered off and on. */
 export class MachineRecords {
@@ -90,6 +93,15 @@ export class MachineRecords {
   writeSharedPower(switchKey: string, record: SharedPower, signal?: AbortSignal): Promise<boolean> {
     const condition = record.version === 1 ? absent : sameVersion({ version: record.version - 1 });
     return putIf(this.#table, sharedPowerKey(switchKey), record, condition, signal);
+  }
+
+  /** As of the instance's last fence test, in whose record earlier releases reject a new field. */
+  readStopLoss(node: NodeId, signal?: AbortSignal): Promise<StopLoss | undefined> {
+    return readParsed(this.#table, stopLossKey(node), stopLoss, signal);
+  }
+
+  async writeStopLoss(node: NodeId, loss: StopLoss, signal?: AbortSignal): Promise<void> {
+    await putItem(this.#table, stopLossKey(node), loss, null, signal);
   }
 
   /** The last time that Baton switched this node off. */

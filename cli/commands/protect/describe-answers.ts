@@ -6,6 +6,7 @@ import { formatList } from '../../../core/format.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Discovery } from '../../../core/guard/discovery.ts';
 import { readPath } from '../../../core/parse.ts';
+import { listStopLossWarnings } from '../../../core/view/stop-loss.ts';
 import type { Context } from '../../operations/context.ts';
 import { toUniqueName, toVantages } from '../../operations/discovery/endpoint.ts';
 import {
@@ -27,6 +28,7 @@ import {
   listCandidates,
   noFindings,
   toKnownAnswers,
+  type Findings,
   type OpenHost,
 } from './describe-survey.ts';
 
@@ -94,7 +96,7 @@ const addVantages = (entry: Entry, urls: readonly string[] = []): Vantage[] => {
   );
 };
 
-const toNode = (answer: NodeAnswer, index: number, found: Discovery): DraftNode => {
+const toNode = (answer: NodeAnswer, index: number, found: Findings): DraftNode => {
   const { name, ssh: _ssh, unit: _unit, id: givenId, power: givenPower, ...given } = answer;
   const id = givenId ?? found.id;
   if (id === undefined) {
@@ -111,9 +113,18 @@ const toNode = (answer: NodeAnswer, index: number, found: Discovery): DraftNode 
       'Correct its "id" or its "ssh" destination in the answers file.',
     );
   }
-  const power = givenPower ?? id?.startsWith('i-') === true;
+  const power = givenPower ?? (id?.startsWith('i-') === true && found.stopLoss?.disks !== 'erased');
   return { name, ...(id !== null && { id }), ...found.site, ...given, ...(power && { power }) };
 };
+
+/** Nobody can be asked, and a file that does not mention `power` has not accepted the loss. */
+const explainMissingSwitch = ({ name, power }: NodeAnswer, { stopLoss }: Findings): string[] =>
+  power === undefined && stopLoss?.disks === 'erased'
+    ? [
+        ...listStopLossWarnings([{ name, loss: stopLoss }]),
+        `  So ${name} gets no power switch, and a failover needs other evidence if its machine is lost. To accept the loss, set power: true for it in validators.yaml.`,
+      ]
+    : [];
 
 const chooseUnit = (
   node: string,
@@ -207,7 +218,7 @@ export const createAnswersSource = (
   openHost: OpenHost,
 ): DescribeSource => {
   const findings = new Map<string, Discovery>();
-  const survey = async (node: string, chain: ChainConfig): Promise<Discovery> => {
+  const survey = async (node: string, chain: ChainConfig): Promise<Findings> => {
     const result = await inspectHost(context, openHost(node), chain);
     for (const line of describeInspection(node, result)) context.output.progress(line);
     const found = result instanceof BatonError ? noFindings : result;
@@ -223,7 +234,9 @@ export const createAnswersSource = (
         context.output.progress(`! ${warning}`);
       const nodes: DraftNode[] = [];
       for (const [index, node] of given.entries()) {
-        nodes.push(toNode(node, index, await survey(node.name, entry.chain)));
+        const found = await survey(node.name, entry.chain);
+        nodes.push(toNode(node, index, found));
+        for (const line of explainMissingSwitch(node, found)) context.output.progress(line);
       }
       return { holder: nodes[0]?.name, nodes, vantages };
     },

@@ -13,6 +13,7 @@ import {
   inspectHost,
   noFindings,
   toKnownAnswers,
+  type Findings,
   type Inspection,
   type OpenHost,
 } from './describe-survey.ts';
@@ -53,7 +54,7 @@ const promptFindings = async (
   terminal: Terminal,
   node: string,
   inspect: (destination?: string) => Promise<Inspection>,
-): Promise<Discovery> => {
+): Promise<Findings> => {
   let destination: string | undefined;
   do {
     const found = await inspect(destination);
@@ -71,7 +72,7 @@ const promptFindings = async (
 
 const createSource = (terminal: Terminal, deps: PromptDeps, inspect: Inspect): DescribeSource => {
   const findings = new Map<string, Discovery>();
-  const survey = async (node: string, chain: ChainConfig): Promise<Discovery> => {
+  const survey = async (node: string, chain: ChainConfig): Promise<Findings> => {
     const found = await promptFindings(terminal, node, (given) => inspect(node, chain, given));
     findings.set(node, found);
     return found;

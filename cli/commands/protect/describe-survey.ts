@@ -3,6 +3,7 @@ import type { ChainConfig } from '../../../core/config/config.ts';
 import type { NamedSite } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { formatList } from '../../../core/format.ts';
+import type { StopLoss } from '../../../core/failover/fencing/stop-loss.ts';
 import type { DiscoveredUnit, Discovery } from '../../../core/guard/discovery.ts';
 import { explainUnsupported } from '../../../core/guard/unsupported-setups.ts';
 import type { Context } from '../../operations/context.ts';
@@ -13,15 +14,20 @@ import { listUnitsWithKey } from './signers.ts';
 
 /** Turns what the nodes show into answers. */
 
+export interface Findings extends Discovery {
+  /** From EC2, for an instance that it has described. */
+  readonly stopLoss?: StopLoss | undefined;
+}
+
 export interface InspectableHost {
   /** @throws BatonError SetupFailed. */
-  discover(chain: ChainConfig): Promise<Discovery>;
+  discover(chain: ChainConfig): Promise<Findings>;
 }
 
 export type OpenHost = (node: string, destination?: string) => InspectableHost;
 
 /** The findings, or why SSH gave none. */
-export type Inspection = Discovery | BatonError;
+export type Inspection = Findings | BatonError;
 
 export const noFindings: Discovery = { units: [], unreadUnits: [] };
 

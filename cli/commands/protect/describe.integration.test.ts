@@ -6,6 +6,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { hasId } from '../../../core/config/draft.ts';
 import type { NamedSite } from '../../../core/config/site.ts';
 import { BatonError } from '../../../core/errors.ts';
+import type { StopLoss } from '../../../core/failover/fencing/stop-loss.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import {
   cometbftFiles,
@@ -57,7 +58,7 @@ const server = { units: { 'gaiad.service': gaiad }, files: gaiaFiles(26657) ?? {
 const twoUnits = { ...birch, units: { ...birch.units, 'old.service': gaiad } };
 const both = { nodes: [{ name: 'amber' }, { name: 'birch' }] };
 
-let reachable: Readonly<Record<string, FakeNode>> = {};
+let reachable: Readonly<Record<string, FakeNode & Partial<Pick<StopLoss, 'disks'>>>> = {};
 const installFakeNodes = (nodes: typeof reachable): void => {
   reachable = nodes;
 };
@@ -124,7 +125,11 @@ const run = async (
     discover: async (chain) => {
       connections.push(destination);
       const node = reachable[destination];
-      if (node) return discoverFakeNode(node, chain);
+      if (node) {
+        const found = await discoverFakeNode(node, chain);
+        const stopLoss = { instanceType: '', disks: node.disks ?? 'none', losesAddress: false };
+        return { ...found, ...(found.id?.startsWith('i-') && { stopLoss }) };
+      }
       throw new BatonError('SetupFailed', `${destination} is unreachable`, { fix: 'Check SSH.' });
     },
   });
@@ -443,5 +448,24 @@ describe('a second run', () => {
     expect(await isDescribed(file, validator)).toBe(false);
     expect((await run([])).connections).toEqual(['birch']);
     expect([readFileSync(file, 'utf8'), readGuards()]).toEqual(before);
+  });
+});
+
+describe('an instance that may have local disks', () => {
+  const answering = (power: boolean) => ({ nodes: [{ name: 'amber', power }, { name: 'birch' }] });
+
+  test.each([
+    ['erased', ['amber birch', 'ec2', 'one'], true, true],
+    ['erased', ['amber birch', '', 'one', 'y'], false, true],
+    ['unknown', ['amber birch', '', 'one'], true, true],
+    ['erased', both, false, true],
+    ['erased', answering(true), true, false],
+    ['erased', answering(false), false, false],
+    ['unknown', both, true, false],
+  ] as const)('disks %s, input %j: power %s', async (disks, input, hasSwitch, warns) => {
+    installFakeNodes({ amber: { ...amber, disks }, birch });
+    const { text } = await run(input);
+    expect(readConfig().nodes.map(({ power }) => power)).toEqual([hasSwitch, true]);
+    expect(text.includes('#what-an-ec2-stop-loses')).toBe(warns);
   });
 });

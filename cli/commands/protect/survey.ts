@@ -20,7 +20,7 @@ import { Ejected } from '../../operations/nodes/ejected.ts';
 import { toStepError } from '../../operations/nodes/step.ts';
 import { checkMachines, type SeenNode } from './check-machines.ts';
 import { checkOperator } from './check-operator.ts';
-import type { OpenHost } from './describe-survey.ts';
+import type { Findings, OpenHost } from './describe-survey.ts';
 import { Pause, type Setup } from './phase.ts';
 
 /** What the first phase sees of the machines and of AWS, and all that would stop a later one. */
@@ -49,16 +49,26 @@ export class Survey {
     return version === undefined ? found : { ...found, agent: { version, retriesSoon: false } };
   }
 
+  async #askEc2(found: Discovery): Promise<Findings> {
+    if (!found.id?.startsWith('i-')) return found;
+    const { machines } = (await this.#connect()).at(found.site);
+    return { ...found, stopLoss: await machines.readStopLoss(found.id) };
+  }
+
   readonly openHost: OpenHost = (node, destination) => {
     const { context, options, hosts } = this.#setup;
     const host = hosts.open(node, destination);
     const ejected = (this.#ejected ??= new Ejected(options.from));
     const progress = (line: string): void => context.output.progress(line);
-    const discover = (chain: ChainConfig): Promise<Discovery> => {
+    const discover = (chain: ChainConfig): Promise<Findings> => {
       // The check `account` reports a failure of AWS.
-      const result = discoverNode(host, chain, { ejected, progress }).then((found) =>
-        this.#askSsm(found).catch(logAndReturn('Looking the machine up in SSM', found)),
-      );
+      const result = discoverNode(host, chain, { ejected, progress })
+        .then((found) =>
+          this.#askSsm(found).catch(logAndReturn('Looking the machine up in SSM', found)),
+        )
+        .then((found) =>
+          this.#askEc2(found).catch(logAndReturn('Looking the machine up in EC2', found)),
+        );
       this.#findings.set(node, result);
       return result;
     };

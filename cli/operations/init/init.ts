@@ -8,6 +8,7 @@ import { listRoleApprovers } from '../../../core/config/roles.ts';
 import { listVantageWarnings } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { formatList } from '../../../core/format.ts';
+import { listStopLossWarnings } from '../../../core/view/stop-loss.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { withAnswers, type InitAnswers } from '../draft/answers.ts';
 import { addToDraft, createDraft, type Draft } from '../draft/file.ts';
@@ -215,6 +216,9 @@ const runInit = async (
   }
   const overwrite = !add && force ? 'anything' : { exactly: before ?? null };
   const hasSecret = listVantageWarnings(config).length > 0;
+  const instances = config.nodes.flatMap(({ name, power }) =>
+    power === true ? { name, loss: undefined } : [],
+  );
   // Read first, so that an invalid file leaves nothing half written.
   const shared = readShared(out, config.id);
   await writeAtomically(draft.text, out, overwrite, hasSecret ? 0o600 : 0o644);
@@ -225,6 +229,8 @@ const runInit = async (
       `${out} is written. Each node’s guard file is in ${formatList(guardFiles)}.`,
       ...kept,
       ...warnings,
+      // At a terminal, the question has said this.
+      ...(options.answers === undefined ? [] : listStopLossWarnings(instances)),
       ...stages.flatMap(({ title, commands }) => [
         '',
         title,

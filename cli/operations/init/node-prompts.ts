@@ -3,7 +3,9 @@ import { node } from '../../../core/config/config.ts';
 import { findDuplicate } from '../../../core/config/check.ts';
 import { redfishPower, webhookPower } from '../../../core/config/power.ts';
 import { accountId, regionName, type NamedSite } from '../../../core/config/site.ts';
+import type { StopLoss } from '../../../core/failover/fencing/stop-loss.ts';
 import { nodeId } from '../../../core/safety/ids.ts';
+import { listStopLossWarnings } from '../../../core/view/stop-loss.ts';
 import { isPrivateHost } from '../stack/vantage-reach.ts';
 import type { draftNode } from '../draft/answers.ts';
 import type { LookupDeps } from '../discovery/lookup.ts';
@@ -68,15 +70,24 @@ const promptRedfishSystem = async (
 const promptPower = async (
   terminal: Terminal,
   deps: LookupDeps,
-  { name, isEc2, isFirst }: { name: string; isEc2: boolean; isFirst: boolean },
+  {
+    name,
+    isEc2,
+    isFirst,
+    loss,
+  }: { name: string; isEc2: boolean; isFirst: boolean; loss: StopLoss | undefined },
 ): Promise<DraftNode['power']> => {
   const choices = [...(isEc2 ? ['ec2'] : []), 'redfish', 'webhook', ...providerKinds, 'none'];
+  const help = [
+    ...(isFirst || loss ? [powerHelp] : []),
+    ...(isEc2 ? listStopLossWarnings([{ name, loss }]) : []),
+  ];
   const kind = await prompt(terminal, {
     field: 'power',
-    help: isFirst ? powerHelp : undefined,
+    help: help.join('\n') || undefined,
     text: `Power switch of ${name} (${choices.join(', ')})`,
     schema: z.enum(choices),
-    fallback: isEc2 ? 'ec2' : 'none',
+    fallback: isEc2 && loss?.disks !== 'erased' ? 'ec2' : 'none',
     read: (line) => line.toLowerCase(),
   });
   if (kind === 'ec2' || kind === 'none') return kind === 'ec2';
@@ -112,11 +123,12 @@ const promptPower = async (
   };
 };
 
-/** What a machine's own files say about it. What is absent is asked. */
+/** What a machine's own files and EC2 say about it. What is absent is asked. */
 export interface KnownMachine {
   /** Null if AWS does not know the machine yet. */
   readonly id?: string | null | undefined;
   readonly site?: NamedSite | undefined;
+  readonly stopLoss?: StopLoss | undefined;
 }
 
 interface MachineSubject {
@@ -153,9 +165,10 @@ const promptMachine = async (
   const site =
     known.site ?? (await promptSite(terminal, name, { isFirst, previous: others.at(-1) }));
   const isEc2 = id?.startsWith('i-') === true;
-  // EC2 is the switch of a machine that has shown itself to be an instance.
+  const loss = known.stopLoss;
+  // EC2 is the switch of an instance that is known to keep its disks.
   const power =
-    (isEc2 && known.id === id) || (await promptPower(terminal, deps, { name, isEc2, isFirst }));
+    loss?.disks === 'none' || (await promptPower(terminal, deps, { name, isEc2, isFirst, loss }));
   return { name, ...(id !== undefined && { id }), ...site, ...(power !== false && { power }) };
 };
 

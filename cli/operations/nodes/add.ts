@@ -6,6 +6,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
 import { describeKeyState, getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
+import { listStopLossWarnings } from '../../../core/view/stop-loss.ts';
 import { type Context, requireYes } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { renewTerm, type Renewal } from '../move/renew.ts';
@@ -88,6 +89,12 @@ const describePlan = async (admin: Admin, entry: NodeEntry): Promise<string> => 
     return `${entryLabel(entry)}: keep your own IAM role, tag the machine, install its guard`;
   }
   return `${entryLabel(entry)}: ${role === undefined ? 'give it an instance profile' : `let its role ${role} assume the node’s role`}, ${remainingSteps}`;
+};
+
+const warnOfStopLoss = async (admin: Admin, { node }: NodeEntry): Promise<string[]> => {
+  if (node.power !== true) return [];
+  const loss = await admin.at(node).machines.readStopLoss(node.id);
+  return listStopLossWarnings([{ name: node.name, loss }]);
 };
 
 /** Tags the machine, and gives it the role through which its SSM agent and its guard reach AWS. */
@@ -219,6 +226,7 @@ export const addNodes = async (
   const warnings = entries.flatMap((entry) => reviewNodeFiles(file, entry));
   for (const entry of entries.filter(({ node }) => hasId(node))) {
     warnings.push(...describeCost(entry, await readStanding(admin, entry)));
+    warnings.push(...(await warnOfStopLoss(admin, entry)));
   }
   for (const line of new Set(warnings)) context.output.progress(line);
   await (options.confirm?.() ?? requireYes(context, options.yes, 'Continue?'));

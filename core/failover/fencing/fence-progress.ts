@@ -23,6 +23,10 @@ export const fenceProgress = z.object({
   heartbeats: z.record(z.string(), heartbeat),
   /** When another validator on the machine first prevented the cut. */
   blockedMs: z.number().optional(),
+  /** Until when an instance with local disks keeps its power. The deadline counts from then. */
+  rebootEndMs: z.number().optional(),
+  /** The guard of such an instance did not respond to this term at first. */
+  wasAway: z.boolean().optional(),
   /** A fence command has run and failed, so something on the machine may sign without a guard. */
   hasStopFailed: z.boolean().optional(),
   /** Since when it has waited for its turn at the switch of a shared machine. */

@@ -56,8 +56,8 @@ const runDocument = (id: DocumentId): Statement[] => [
   allow('FollowCommands', ['ssm:ListCommands', 'ssm:GetCommandInvocation'], '*'),
 ];
 
-/** The action has no resource-level permissions. */
-const describeInstances = allow('SeePower', 'ec2:DescribeInstances', '*');
+/** An instance's type shows whether it has local disks. EC2's reads have no resource-level permissions. */
+const previewStop = ['ec2:DescribeInstances', 'ec2:DescribeInstanceTypes'] as const;
 
 /** The credentials for management controllers and webhooks. */
 const readPowerSecrets = allow('ReadPowerSecrets', 'ssm:GetParameter', parameterArn('power/*'));
@@ -96,7 +96,7 @@ export const fencing = {
       ...runDocument('FenceDocument'),
       // Stops machines, but never terminates them.
       allow('CutPower', 'ec2:StopInstances', instances, taggedForStack),
-      describeInstances,
+      allow('SeePower', previewStop, '*'),
       readPowerSecrets,
       // After a restore, elapsed time proves nothing about a guard that still reads the old table.
       describeTable,
@@ -143,7 +143,7 @@ export const fencing = {
         },
       ),
       putItems('NotePowerOn', ['fence#*#cut#*', powerOrders, fenceCommands]),
-      describeInstances,
+      allow('SeePower', 'ec2:DescribeInstances', '*'),
       readPowerSecrets,
       assumeReachRole('rejoin'),
     ],
@@ -177,7 +177,13 @@ export const fencing = {
         'watch#*#home',
         serverRecords,
       ]),
-      putItems('NoteFenceTest', ['fence-test#*', 'config##switch#*', serverRecords, powerOrders]),
+      putItems('NoteFenceTest', [
+        'fence-test#*',
+        'config##switch#*',
+        'config##stop-loss#*',
+        serverRecords,
+        powerOrders,
+      ]),
       wakeGuards,
       ...runDocument('InspectDocument'),
       // For the dry run. IAM cannot distinguish it from a real call, so this role may stop the same
@@ -186,8 +192,7 @@ export const fencing = {
       // Checks for stop protection, which a dry run ignores. IAM cannot limit this to one
       // attribute.
       allow('SeeStopProtection', 'ec2:DescribeInstanceAttribute', instances, taggedForStack),
-      // These two reads have no resource-level permissions.
-      allow('SeePower', ['ec2:DescribeInstances', 'ec2:DescribeSpotInstanceRequests'], '*'),
+      allow('SeePower', [...previewStop, 'ec2:DescribeSpotInstanceRequests'], '*'),
       readPowerSecrets,
       sendDeadLetters,
       assumeReachRole('fence-test'),

@@ -182,7 +182,9 @@ const ssm = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
 };
 
 const ec2 = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
-  if (action === 'DescribeInstances' || action === 'DescribeSpotInstanceRequests') {
+  if (
+    ['DescribeInstances', 'DescribeInstanceTypes', 'DescribeSpotInstanceRequests'].includes(action)
+  ) {
     return [{ action: `ec2:${action}`, resource: '*' }];
   }
   const tag = { 'ec2:ResourceTag/baton': stack.resolved.stack };

@@ -45,6 +45,11 @@ const amber = 'i-0a11ce0000000001';
 const birch = 'i-0b0b000000000002';
 const minuteMs = 60_000;
 const infra = join(import.meta.dirname, '../../../infra');
+const sharedGuard = {
+  chain: { socket: 'unix:///run/gaiad/privval.sock', rpc: 'http://127.0.0.1:26657' },
+  unit: 'gaiad.service',
+  paths: { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' },
+};
 
 const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefined) => {
   const clock = new SkippingClock();
@@ -79,7 +84,13 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
   const machines: Machines = { get: createMachine, getRecord: (id) => inventory.records.get(id) };
   const documents = { install: readDocument(join(infra, 'documents/install.yaml')) };
   const own = [
-    localEc2({ machines, clock, settleMs: 0, lagMs: 0 }),
+    localEc2({
+      machines,
+      clock,
+      settleMs: 0,
+      lagMs: 0,
+      launched: { [birch]: { type: 'i4i.large' } },
+    }),
     new LocalSsm({ machines, clock, documents, visibleAfterMs: 3_000 }),
   ];
   const aws = await startAwsServer(
@@ -148,8 +159,8 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
   const file = join(dir, 'validators.yaml');
   const [validator] = (yaml() as { validators: [object] }).validators;
   const nodes = [
-    { name: 'amber', id: amber },
-    { name: 'birch', id: birch },
+    { name: 'amber', id: amber, power: true },
+    { name: 'birch', id: birch, power: true },
   ];
   writeFileSync(file, stringify({ version: 1, validators: [{ ...validator, nodes }] }));
   const add = async (): Promise<void> => {
@@ -357,14 +368,9 @@ test.each<[Change, string[], number | string, number]>([
     breaksStandby,
     stop = false,
   }: Change) => {
-    const shared = {
-      chain: { socket: 'unix:///run/gaiad/privval.sock', rpc: 'http://127.0.0.1:26657' },
-      unit: 'gaiad.service',
-      paths: { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' },
-    };
     writeFileSync(
       join(dirname(file), 'guards/hub-1.json'),
-      JSON.stringify({ ...shared, ...guard }),
+      JSON.stringify({ ...sharedGuard, ...guard }),
     );
     Object.assign(admin.ejected, { release });
     Object.assign(admin.lease, {
@@ -385,4 +391,18 @@ test.each<[Change, string[], number | string, number]>([
   expect(await run(change).catch(({ code }: { code: string }) => code)).toBe(end);
   expect(installs.slice(both.length).map(({ id }) => id)).toEqual(order);
   expect(renewTerm).toHaveBeenCalledTimes(renewals);
+});
+
+test('names the instance whose disks a power cut would erase, before it asks', async () => {
+  const { admin, file, lines } = await setUp();
+  mkdirSync(join(dirname(file), 'guards'));
+  writeFileSync(join(dirname(file), 'guards/hub-1.json'), JSON.stringify(sharedGuard));
+  vi.mocked(connectAdmin).mockResolvedValue(admin);
+  Object.assign(admin.records, { readConfig: async () => undefined });
+  const declined = new Error('declined');
+  const options = { file, all: true, confirm: () => Promise.reject(declined) };
+  await expect(addNodes(admin, [], options)).rejects.toBe(declined);
+  expect(lines.filter((line) => line.includes('#what-an-ec2-stop-loses'))).toEqual([
+    wording('birch'),
+  ]);
 });

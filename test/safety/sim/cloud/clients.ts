@@ -81,6 +81,7 @@ const kinds: Record<string, SiteKind> = {
   DescribeTable: 'read',
   Decrypt: 'read',
   ReEncrypt: 'read',
+  DescribeInstanceTypes: 'read',
   DescribeInstances: 'staleRead',
   ListCommands: 'staleRead',
   GetCommandInvocation: 'staleRead',

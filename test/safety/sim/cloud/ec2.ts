@@ -32,6 +32,8 @@ export interface SimEc2Options {
  */
 export class SimEc2 {
   deniesStops = false;
+  /** Like the role of an earlier release. */
+  deniesTypes = false;
   readonly #options: SimEc2Options;
   readonly #random: Prng;
   /** Decided once, at launch. */
@@ -108,6 +110,8 @@ export class SimEc2 {
     const lagMs = this.#happens(chances.lag) ? this.#random.between(0, maxLagMs) : 0;
     const power = machine.powerAt(Math.max(staleMs, lagMs));
     return {
+      ...machine.host.launched,
+      stops: machine.host.powerHistory.filter(({ state }) => state === 'stopping').length,
       state: toState(power),
       hibernates: this.canHibernate(machine.id),
       ...(power === 'hibernated' && { reason: 'Client.UserInitiatedHibernate' }),
@@ -115,7 +119,10 @@ export class SimEc2 {
   }
 
   serve(action: string, input: Input, staleMs: number): unknown {
-    if (action === 'StopInstances' && this.deniesStops) {
+    if (
+      (action === 'StopInstances' && this.deniesStops) ||
+      (action === 'DescribeInstanceTypes' && this.deniesTypes)
+    ) {
       throw new ServiceError('UnauthorizedOperation', 'You are not authorized to do this.');
     }
     if (action === 'DescribeInstanceAttribute') return { DisableApiStop: { Value: false } };

@@ -1,3 +1,4 @@
+import type { Launched } from '../../../../local/aws/ec2.ts';
 import type { Machine } from './machine.ts';
 import { connected } from '../cloud/network.ts';
 import type { Proc } from './proc.ts';
@@ -16,6 +17,9 @@ export class Host {
   frozen = false;
   line = connected;
   boots = 0;
+  launched: Pick<Launched, 'type' | 'address'> = {};
+  /** An instance with local disks keeps it there. Without it no node syncs. */
+  hasChainData = true;
   readonly powerHistory: { atMs: number; state: Power }[] = [{ atMs: -Infinity, state: 'stopped' }];
   readonly agents = new Set<Proc>();
 }

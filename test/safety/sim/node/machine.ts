@@ -1,4 +1,5 @@
 import type { Proposal, Vote } from '../../../../chains/cometbft/node/privval/read.ts';
+import { hasLocalDisks } from '../../../../local/aws/ec2.ts';
 import { SimDisk } from './disk.ts';
 import {
   GuardRun,
@@ -148,6 +149,7 @@ export class Machine {
 
   #setPower(state: Power): void {
     this.host.powerHistory.push({ atMs: this.options.scheduler.nowMs, state });
+    if (state === 'stopped' && hasLocalDisks(this.host.launched)) this.host.hasChainData = false;
   }
 
   #after(lengthMs: number, action: () => void): void {
@@ -174,7 +176,7 @@ export class Machine {
     this.nodeUp = true;
     this.synced = false;
     this.#after(catchUpMs, () => {
-      this.synced = this.nodeUp && !this.chainCut;
+      this.synced = this.nodeUp && !this.chainCut && this.host.hasChainData;
     });
   }
 
@@ -358,7 +360,7 @@ export class Machine {
   joinChain(): void {
     this.chainCut = false;
     this.#after(catchUpMs, () => {
-      this.synced = this.nodeUp && !this.chainCut;
+      this.synced = this.nodeUp && !this.chainCut && this.host.hasChainData;
     });
   }
 
@@ -416,7 +418,7 @@ export class Machine {
     this.joinChain();
   }
 
-  /** Operators also repair its power, its guard and its masked units. */
+  /** Operators also repair its power, its data, its guard and its masked units. */
   heal(): void {
     this.endFaults();
     if (this.guard?.displaced) this.killGuard();
@@ -433,6 +435,7 @@ export class Machine {
       });
       return;
     }
+    this.host.hasChainData = true;
     this.boot();
     this.startNode();
     this.startGuard();

@@ -193,6 +193,7 @@ describe('a planted bug is found', () => {
                 ...deps,
                 power: {
                   ...deps.power,
+                  previewStop: (...query) => deps.power.previewStop(...query),
                   off: async () => ({ previous: 'stopped', current: 'stopped' }),
                   describe: async () => ({
                     state: 'stopped',
