@@ -168,7 +168,9 @@ class Playbook {
     await this.#waitForSetting(amber, ...Object.keys(site.edits));
     await amber.waitForSignature();
     await amber.edit(site.edits);
-    await birch.must(`systemctl restart ${unit}; systemctl is-active ${unit}`, limitMs);
+    await this.#expectSilence('a restart without the key', () =>
+      birch.must(`systemctl restart ${unit}; systemctl is-active ${unit}`, limitMs),
+    );
     await this.#expectRefusal('a restart', async () => {
       birch.write(this.#keyFile, this.#key);
       await birch.edit(site.settings);
