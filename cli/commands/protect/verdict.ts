@@ -42,6 +42,7 @@ export const readVerdict = async (setup: Setup): Promise<Verdict> => {
       ? [`  Keep ${formatList(files)} only in offline storage from now on.`]
       : []),
     `  Delete every other copy of the key, including earlier snapshots of ${config.holder}. A machine restored from one would sign too.`,
+    '  If a playbook manages these machines, change it before its next run: docs/operations/machines.md#playbooks',
   ];
   const next = checks.some(({ state }) => state === 'unknown')
     ? `If your AWS sign-in has expired or the connection was lost, restore it, and check again: ${formatRerun(setup)}`
