@@ -71,6 +71,7 @@ const createMachine = (config: GuardConfig): NodeMachine => {
     readLease: () => new LeaseStore(getTable()).read(validator, systemClock.timeout(readMs)),
     readReport: () =>
       createRecords(getTable()).readReport(validator, node, systemClock.timeout(readMs)),
+    readIdentity: () => createRecords(getTable()).readIdentity(config, systemClock.timeout(readMs)),
     unitFolder: '/etc/systemd/system',
     readDropIn: () =>
       readFileSync(`/opt/baton/${validator}/current/installed/validator.conf`, 'utf8'),

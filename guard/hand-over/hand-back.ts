@@ -13,6 +13,7 @@ import { formatDuty, maxWatermark } from '../../core/safety/watermark.ts';
 import { getGuardUnit } from '../config/config.ts';
 import { readHighestTerm } from '../state/term-file.ts';
 import { getClientSetup } from './client-setups.ts';
+import { listKeyDifferences, withPublishedKeys } from './current-keys.ts';
 import { closeRecord, restoreFiles } from './files.ts';
 import { ownSetupFile, rememberOwnSetup, takeInventory, type Inventory } from './inventory.ts';
 import {
@@ -177,10 +178,11 @@ const describeMissingKey = ({ files: [first] }: HandOverRecord): string => {
 
 /** @returns what is left for the operator, and whether the validator was started. */
 const giveKeyBack = async (
-  machine: NodeMachine,
+  installed: NodeMachine,
   lease: Lease | undefined,
   options: HandOptions,
 ): Promise<{ instructions: string[]; isStarted: boolean }> => {
+  const machine = lease ? await withPublishedKeys(installed) : installed;
   const { config, systemctl, print } = machine;
   const { stateDir } = config.paths;
   const rules = getHandOverRules(config.chain);
@@ -201,7 +203,8 @@ const giveKeyBack = async (
   const stop = async (): Promise<void> => {
     writeRecord(stateDir, record);
     await leaveLease(machine);
-    if (lease) rules.removeGuardKeys?.(config);
+    // The guard has imported the keys of its last term.
+    if (lease) rules.removeGuardKeys?.(installed.config);
     // Until its sign state is back, a reboot must not start the client.
     if (lease && record.wasEnabled) await setEnabled(machine, false);
   };
@@ -223,12 +226,13 @@ const giveKeyBack = async (
     plan.disconnect();
   };
   const finish = async (): Promise<void> => {
-    const { state, foreign } = await inspect();
-    // The remote signer of the time before Baton is the validator's own.
-    if (foreign && !record.hadSigner && lease) {
-      instructions.push(`It stays stopped, because ${foreign.cause}. ${foreign.fix}`);
+    const restored = await inspect();
+    const differences = lease ? await listKeyDifferences(restored, record) : [];
+    for (const { cause, fix } of differences) {
+      instructions.push(`It stays stopped, because ${cause}. ${fix}`);
     }
-    if (!needsNoKeyFile && state !== 'own') {
+    if (differences.length > 0) await setEnabled(machine, false);
+    if (!needsNoKeyFile && restored.state !== 'own') {
       instructions.push(plan.keyInstruction ?? describeMissingKey(record));
     }
     const canStart = instructions.length === 0;

@@ -7,6 +7,7 @@ import type { TransferContext } from '../../chains/interface/node/transfer.ts';
 import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
+import type { Identity } from '../../core/safety/term-keys.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { getGuardUnit } from '../config/config.ts';
@@ -25,6 +26,8 @@ export interface NodeMachine extends InventoryHost {
   /** A consistent read. */
   readonly readLease: () => Promise<Lease | undefined>;
   readonly readReport: () => Promise<NodeReport | undefined>;
+  /** What `baton apply` has published for this node. */
+  readonly readIdentity: () => Promise<Identity | undefined>;
   /** /etc/systemd/system */
   readonly unitFolder: string;
   /** The text of the drop-in that this release's installer staged. */

@@ -109,21 +109,19 @@ const findKey = (
   }
   // A key file beside a remote signer was not in use, and its sign state is old.
   if (keyFiles.length === 0 && signerAddress !== '') return null;
+  const fix = `Open the recovery copy of the current key (age -d -i IDENTITY ${validator}.key.age), and give it to --key-file.`;
   const [file] = [...keyFiles, ...keptFiles];
   if (file === undefined) {
     if (hasKeyFile(context, home)) return readOwned(home.keyFile).bytes;
     // The interrupted hand-over of a standby had no key to move.
     if (!wasEnrolled && wasKeyless) return null;
-    throw refuse(
-      'this node has no copy of the key',
-      `Open the recovery copy (age -d -i IDENTITY ${validator}.key.age), and give it to --key-file.`,
-    );
+    throw refuse('this node has no copy of the key', fix);
   }
   const text = existsSync(file) ? decodeText(readFileSync(file)) : '';
   if (text.includes('"priv_key"') && holdsKey(text, parseNode(chain).publicKey)) {
     return Buffer.from(text);
   }
-  throw refuse(`${file} is not the priv_validator_key.json of ${validator}`, 'Correct --key-file.');
+  throw refuse(`${file} is not the priv_validator_key.json of ${validator}`, fix);
 };
 
 /** The lease cannot show that its key has since been enrolled under another id. The chain can. */

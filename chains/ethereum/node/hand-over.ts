@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import type { HandOverRules } from '../../interface/node/hand-over.ts';
 import { readCarriedWatermark } from './carried-state.ts';
 import { getStartMarker } from './client-keeper.ts';
+import { compareKeys } from './clients/compare-keys.ts';
 import { isSigningClient } from './clients/find-client.ts';
 import { listPasswordPlaces } from './clients/password-places.ts';
 import { isRocketPool } from './clients/rocket-pool.ts';
@@ -27,6 +28,7 @@ export const ethereumHandOver: HandOverRules = {
   readCarriedWatermark,
   allowStart: ({ paths }) => writeFileSync(getStartMarker(paths.stateDir), ''),
   keepForeignFiles: ({ paths }, files) => recordForeignWallets(paths.stateDir, files),
+  compareKeys,
   removeGuardKeys: ({ chain, paths: { stateDir } }) => {
     const { keymanager, publicKeys } = parseNode(chain);
     if (!keymanager || !hasImportedKeys(stateDir)) return;

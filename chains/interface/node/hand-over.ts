@@ -71,6 +71,11 @@ export interface HandOverRules {
   keepForeignFiles?(config: DriverConfig, files: readonly ForeignFile[]): void;
   /** Lays the recovery copy out as the client reads it. @throws if it is another key. */
   unpackRecovered?(recovered: Buffer, context: RecoveryContext): RecoveredKey;
+  /** For a set of keys: how those that the next start loads differ from the validator's. */
+  readonly compareKeys?: (
+    context: LayoutContext,
+    keyFiles: readonly string[],
+  ) => Promise<Obstacle[]>;
   /** For the way back: what a guard that was killed or fenced has left in the stopped client. */
   removeGuardKeys?(config: DriverConfig): void;
 }

@@ -11,6 +11,7 @@ import { dirname, join } from 'node:path';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import type { Invocation } from '../../../chains/interface/node/launch.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
+import type { Identity } from '../../../core/safety/term-keys.ts';
 import { getGuardUnit, type GuardConfig } from '../../../guard/config/config.ts';
 import type { NodeMachine } from '../../../guard/hand-over/machine.ts';
 import { readMarker, writeMarker } from '../../../guard/state/marker.ts';
@@ -36,6 +37,7 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
   const readCommand = (): Invocation => makeInvocation(read(unitFile), { userHome: dir });
   const state = {
     lease: undefined as Lease | undefined,
+    published: undefined as Identity | undefined,
     running: null as Invocation | null,
     get isEnabled(): boolean {
       return client.isEnabled;
@@ -113,6 +115,7 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
       }),
     findUid: async () => 0,
     readLease: async () => state.lease,
+    readIdentity: async () => state.published,
     readReport: async () =>
       makeReport({
         writer: String(state.guards),
