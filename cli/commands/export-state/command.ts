@@ -1,4 +1,4 @@
-import { chainNotSeen, type Program, type Run } from '../../operations/action.ts';
+import { chainNotSeen, collect, type Program, type Run } from '../../operations/action.ts';
 
 export const registerExportState = (program: Program, run: Run): void => {
   program
@@ -9,6 +9,11 @@ export const registerExportState = (program: Program, run: Run): void => {
     .requiredOption(
       '--format <name>',
       'cometbft, tmkms, horcrux (threshold mode), horcrux-single or eip3076, depending on the chain',
+    )
+    .option(
+      '--key <public-key>',
+      'export only this Ethereum key, which has left the set, while the others keep signing; repeatable',
+      collect,
     )
     .option(...chainNotSeen)
     .action(

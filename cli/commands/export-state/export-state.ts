@@ -9,6 +9,7 @@ import type { ChainNotSeenOption } from '../../operations/admission/silence.ts';
 import { type Context, parseValidator } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { exportStateJson } from './json.ts';
+import { readRemovedWatermark, selectRemovedKeys } from './removed-keys.ts';
 import {
   requireNoLaterSignature,
   readFinalWatermark,
@@ -37,19 +38,25 @@ const requireKeyUnmoved = async (
 export const exportState = async (
   context: Context,
   name: string,
-  options: ChainNotSeenOption & { readonly format: string },
+  options: ChainNotSeenOption & { readonly format: string; readonly key?: readonly string[] },
 ): Promise<CommandResult<typeof exportStateJson>> => {
   const validator = parseValidator(name);
   const retired = await context.records.past.retirement(validator);
-  const { config } = retired ?? (await requireConfig(context, validator));
+  const { config: stored } = retired ?? (await requireConfig(context, validator));
+  const removed = options.key && (await selectRemovedKeys(context, stored, options.key));
+  const config = removed ?? stored;
   const formatState = getStateWriter(config, options.format);
   const hasLease = config.custody === 'release';
   // A closed arbiter frees its key even before the retirement.
-  if (retired || !hasLease) await requireKeyUnmoved(context, retired ?? { config });
-  const watermark = await readFinalWatermark(context, config, (lease) =>
-    requireNoLaterSignature(context, config, lease, options),
-  );
-  if (retired && hasLease && !isEnded(await context.lease.read(validator))) {
+  if (retired || removed || !hasLease) {
+    await requireKeyUnmoved(context, { ...retired, config });
+  }
+  const watermark =
+    (removed && (await readRemovedWatermark(context, stored, removed))) ??
+    (await readFinalWatermark(context, config, (lease) =>
+      requireNoLaterSignature(context, config, lease, options),
+    ));
+  if (retired && !removed && hasLease && !isEnded(await context.lease.read(validator))) {
     context.output.progress(
       `! The holder of ${validator} signs again when its guard starts. Before you start another signer, end the lease: baton retire ${validator} --stop`,
     );

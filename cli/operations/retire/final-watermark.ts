@@ -3,6 +3,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { isEnded, type Lease } from '../../../core/safety/lease.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { precedesProof } from '../admission/own-signer.ts';
 import {
@@ -46,6 +47,44 @@ const readLastDuty = async (context: Context, config: ValidatorConfig): Promise<
   });
 };
 
+export const readHead = (context: Context, config: ValidatorConfig): Promise<number | null> =>
+  context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
+
+interface ChainView {
+  readonly lease: Lease;
+  readonly head: number | null;
+  readonly reports: readonly (NodeReport | undefined)[];
+}
+
+/** @throws BatonError WatermarkUnknown. */
+export const requireEstimate = (
+  config: ValidatorConfig,
+  { lease, head, reports }: ChainView,
+): Watermark => {
+  const nodes = {
+    heights: reports.map((report) => report?.height),
+    maxLag: config.policy.maxLag,
+  };
+  const watermark = estimateWatermark({
+    lease,
+    duty: getChain(config).duty(config.chain),
+    head,
+    margin: config.policy.watermarkMargin,
+    nodes,
+  });
+  if (!watermark) {
+    throw new BatonError(
+      'WatermarkUnknown',
+      `${config.id}: too few vantages show the head of the chain`,
+      {
+        field: 'vantages',
+        fix: 'Check the vantage URLs, then run it again.',
+      },
+    );
+  }
+  return watermark;
+};
+
 /**
  * An upper bound on what may have been signed: the head plus a margin, and never below the lease's
  * watermark. An active-active validator has no lease, and its closed arbiter knows the last duty.
@@ -78,34 +117,15 @@ export const readFinalWatermark = async (
       },
     );
   }
-  const readHead = (): Promise<number | null> =>
-    context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
-  let head = await readHead();
+  let head = await readHead(context, config);
   if (head !== null) {
     await requireSilence(lease);
     // The key may have signed during the check.
-    head = await readHead();
+    head = await readHead(context, config);
   }
-  const nodes = {
-    heights: config.nodes.map(({ id }) => reports[id]?.height),
-    maxLag: config.policy.maxLag,
-  };
-  const watermark = estimateWatermark({
+  return requireEstimate(config, {
     lease,
-    duty: getChain(config).duty(config.chain),
     head,
-    margin: config.policy.watermarkMargin,
-    nodes,
+    reports: config.nodes.map(({ id }) => reports[id]),
   });
-  if (!watermark) {
-    throw new BatonError(
-      'WatermarkUnknown',
-      `${config.id}: too few vantages show the head of the chain`,
-      {
-        field: 'vantages',
-        fix: 'Check the vantage URLs, then run it again.',
-      },
-    );
-  }
-  return watermark;
 };
