@@ -150,6 +150,7 @@ const createMemberGuard = (
         maySign: () => maySign() && memberTable.isCurrent(),
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),
+        readLaunch: lifecycle.ownKey.readLaunch,
         claim: (claim, signal) => arbiter.claim(claim, signal),
         readArbiter: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
         restart: () => unit.restart(config.unit),

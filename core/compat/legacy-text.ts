@@ -30,6 +30,7 @@ const faultlessCodes: readonly DistressCode[] = [
   'KeysActive',
   'KeysPending',
   'PlannedRestart',
+  'RestartPending',
 ];
 
 export const reportsNodeFault = (report: NonNullable<Report>): boolean =>
@@ -65,6 +66,10 @@ export const parseDownKind = (distress: string): DownKind => {
   if (releasedCrashLoop.test(distress)) return 'crash-loop';
   return releasedInterruption.test(distress) ? 'interrupted' : 'other';
 };
+
+/** Between two crashes, an Ethereum standby's guard of release 0.5.0 reports only this. */
+export const reportsFailedUnit = (report: Report): boolean =>
+  /^ValidatorDown: \S+ is failed\./.test(report?.distress ?? '');
 
 /**
  * The prefix of a `setting` that explains why the node cannot prove a stop. This has no field of

@@ -1,11 +1,20 @@
+import * as z from 'zod';
 import { tryParseJson } from '../parse.ts';
 import type { Lease } from '../safety/lease.ts';
 import { continuation, type Continuation } from '../safety/term-keys.ts';
 
 /** How the lease states that a term continues the holder's previous one. */
 
-export const encodeContinuation = (continues: Continuation): string =>
-  Buffer.from(JSON.stringify({ continues })).toString('base64');
+/** @param spareClient why the holder's guard must not restart its client for the term's keys. */
+export const encodeContinuation = (
+  continues: Continuation | undefined,
+  spareClient?: string,
+): string => Buffer.from(JSON.stringify({ continues, spareClient })).toString('base64');
+
+const sparedClient = z.object({ spareClient: z.string() });
+
+export const parseReasonToSpare = (handover: Buffer): string | undefined =>
+  tryParseJson(sparedClient, handover.toString())?.spareClient;
 
 export const parseContinuation = (handover: Buffer): Continuation | undefined =>
   tryParseJson(continuation, handover.toString())?.continues;

@@ -47,6 +47,8 @@ export type DistressCode =
   | 'BlockNotApplied'
   /** The node asked for a signature that no guard can give. It still votes. */
   | 'RequestUnsupported'
+  /** The client signs with its earlier list of keys, because a restart might stop it. */
+  | 'RestartPending'
   /** Distinct keys: the chain has made this standby the signer. */
   | 'KeysActive'
   /** Distinct keys: the stash has registered this node's keys, which are not active yet. */

@@ -68,7 +68,7 @@ export const followPublished = (
 ): Identity => ({ ...current, ...published, ...(isHolder && keyFields.parse(current)) });
 
 /** The `handover` of a term in place: no other node has had the key since the term `from`. */
-export const continuation = z.strictObject({
+export const continuation = z.object({
   continues: z.strictObject({
     from: term,
     /** What the keys have signed outside Baton. */

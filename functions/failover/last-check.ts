@@ -36,6 +36,7 @@ import { readConfirmedSwitches } from '../queries/switches.ts';
 import { uncheckedFences } from '../../core/failover/readiness/proof-outlook.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 import { checkCandidateKeys } from './active-keys.ts';
+import { requirePassedTrial } from './key-trial.ts';
 import { reportsUnitDead } from '../../core/compat/down-kind.ts';
 
 /** Gathers the facts for core/failover/assess/last-check.ts, just before TakeTerm's write. */
@@ -257,8 +258,10 @@ export const runLastCheck = async (
     if (scope === 'none') return;
     const refusal = checkReleaseFailure(plan, scope, input.releaseFailure);
     if (refusal) throw refusal;
-    if (isInPlace(plan)) await requireReadyCandidate(deps, input, signal);
-    else if (scope === 'planned') await checkPlannedMove(deps, input, signal);
+    if (isInPlace(plan)) {
+      await requireReadyCandidate(deps, input, signal);
+      await requirePassedTrial(deps, input, signal);
+    } else if (scope === 'planned') await checkPlannedMove(deps, input, signal);
     else if (input.hasWaited) await checkApprovedFailover(deps, input, signal);
   } catch (error) {
     if (!(error instanceof BatonError) || error.code === 'LeaseUnreachable') throw error;

@@ -68,7 +68,7 @@ export const waitForNextBlock = async (
  * Only a switchover waits, and only while its plan still matches the lease. Otherwise the
  * conditional write reports what happened.
  */
-const mayWait = ({ plan, lease }: QuietInput): boolean =>
+export const mayWait = ({ plan, lease }: QuietInput): boolean =>
   plan.kind === 'switchover' &&
   plan.phase === 'HELD' &&
   lease.term === plan.term &&

@@ -24,6 +24,7 @@ import { reinstate as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { findFailedTrial } from './key-trial.ts';
 import { getApprovedLowering, withLowering } from './lower-floor.ts';
 import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
@@ -120,11 +121,14 @@ const stateContinuation = (
   { config, vault }: NodeRelease,
   lease: Lease,
   plan: Plan | undefined,
+  failedTrial: string | undefined,
 ): Pick<Sealed, 'handover'> => {
   const keepsHistories = hasKeySet(config) && getChain(config).guardSigns(config.chain);
   const from = findContinuedTerm(lease);
-  if (!plan || !isInPlace(plan) || !keepsHistories || from === null) return {};
-  return { handover: encodeContinuation({ from, imported: vault.watermark }) };
+  if (!plan || !isInPlace(plan) || !keepsHistories || from === null) {
+    return failedTrial ? { handover: encodeContinuation(undefined, failedTrial) } : {};
+  }
+  return { handover: encodeContinuation({ from, imported: vault.watermark }, failedTrial) };
 };
 
 /**
@@ -167,8 +171,9 @@ export const reinstate: Task<
   await logVotes(deps, { lease, reports }, signal);
 
   const wasHealthy = input.plan?.kind === 'switchover';
-  const [head] = await Promise.all([
+  const [head, failedTrial] = await Promise.all([
     deps.chains.getHead(config, signal),
+    findFailedTrial(deps, { config, lease, reports }, signal),
     input.ifAlive === true && requireLivingHolder(deps, { config, lease, wasHealthy }, signal),
   ]);
   const lower = await getApprovedLowering(
@@ -185,7 +190,7 @@ export const reinstate: Task<
   const release = { config, vault, node, report, term: nextTerm(input.term) };
   const sealed = {
     ...(await sealForNode(deps, release, signal)),
-    ...stateContinuation(release, lease, input.plan),
+    ...stateContinuation(release, lease, input.plan, failedTrial),
   };
   const sealedWithHandover = lower
     ? withLowering(sealed, lease, lower)
@@ -200,7 +205,10 @@ export const reinstate: Task<
     }),
     signal,
   );
-  return toOutput(next.term);
+  const output = toOutput(next.term);
+  if (!failedTrial) return output;
+  const note = `Any added key waits until you restart the holder's client, because ${failedTrial}.`;
+  return { ...output, sentence: `${output.sentence} ${note}` };
 };
 
 export const handler = createStepHandler({ name: 'Reinstate', ...contract }, reinstate, {

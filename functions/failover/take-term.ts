@@ -24,6 +24,7 @@ import { takeTerm as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { planTrialWait } from './key-trial.ts';
 import { runLastCheck, wakeGuards, type LastCheckNeed } from './last-check.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 import { recordFault } from './record-fault.ts';
@@ -178,6 +179,8 @@ export const takeTerm: Task<
   // The write below drops the proof, and with it the last vote of the previous holder.
   await logVotes(deps, { lease, reports }, signal);
 
+  const trial = planTrialWait({ config, plan, lease, reports, waiting });
+  if (trial) return { state: 'later', ...trial };
   const quiet = await planQuietWait(deps, { config, plan, lease, waiting }, signal);
   if (quiet.later) return { state: 'later', ...quiet.later };
 

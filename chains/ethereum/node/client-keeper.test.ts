@@ -5,6 +5,7 @@ import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { ClientKeeper } from './client-keeper.ts';
 import type { ServedKeys } from './key-reload.ts';
+import { toPlainLaunch } from '../../../test/support/guard/plain-launch.ts';
 import { IdleClient, type NodeUnits } from '../../../test/support/systemd/node-units.ts';
 
 const runKeeper = async (
@@ -12,9 +13,11 @@ const runKeeper = async (
   lengthMs: number,
   stateDir = tempDirForTest('keeper-'),
   signer: ServedKeys = { publicKeys: ['a', 'b'], isServing: true, isLoaded: true },
+  command = 'teku vc',
 ): Promise<ClientKeeper> => {
   const clock = new VirtualClock();
-  const keeper = new ClientKeeper({ unit: 'c.service', stateDir, clock, systemctl });
+  const readLaunch = async () => toPlainLaunch(command);
+  const keeper = new ClientKeeper({ unit: 'c.service', stateDir, clock, systemctl, readLaunch });
   await runDuring(clock, { run: (signal: AbortSignal) => keeper.run(signal, signer) }, () =>
     clock.sleep(durationMs(lengthMs)),
   );
@@ -88,6 +91,30 @@ describe('a guard that starts with', () => {
     await runKeeper(client.units, 70_000, stateDir, signer);
     expect(client.log).toEqual(log);
   });
+
+  test.each([
+    ['an added key restarts Lighthouse with its flag', added, ' --init-slashing-protection'],
+    ['a removed key restarts Lighthouse without it', { ...added, publicKeys: ['a'] }, ''],
+  ])('%s', async (_, signer, flag) => {
+    const { stateDir, client } = await runFirstGuard();
+    await runKeeper(client.units, 70_000, stateDir, signer, `lighthouse vc${flag}`);
+    expect(client.log).toEqual(['stop', 'start']);
+  });
+
+  test.each([true, false])(
+    'an added key spares Lighthouse without its flag (holder: %s)',
+    async (isLoaded) => {
+      const { stateDir, client } = await runFirstGuard();
+      const runGuard = () =>
+        runKeeper(client.units, 70_000, stateDir, { ...added, isLoaded }, 'lighthouse vc');
+      await runGuard();
+      const { distress, pendingRestart } = await runGuard();
+      expect([client.log, distress, pendingRestart?.code]).toEqual([[], null, 'RestartPending']);
+      await client.units.restart('c.service');
+      expect((await runGuard()).pendingRestart).toBeNull();
+      expect(client.log).toEqual(['stop', 'start']);
+    },
+  );
 
   test('an added key leaves a stopped client down', async () => {
     const { stateDir, client } = await runFirstGuard();

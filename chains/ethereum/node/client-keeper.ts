@@ -4,6 +4,7 @@ import type { Systemctl } from '../../../adapters/os/commands.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
+import type { ClientLaunch } from '../../interface/node/launch.ts';
 import { CrashBackoff } from '../../shared/node/crash-backoff.ts';
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
 import { KeyReload, type ServedKeys } from './key-reload.ts';
@@ -22,6 +23,7 @@ export interface ClientKeeperOptions {
   readonly stateDir: string;
   readonly clock: Clock;
   readonly systemctl: Pick<Systemctl, 'properties' | 'start' | 'restart'>;
+  readonly readLaunch?: (() => Promise<ClientLaunch>) | undefined;
 }
 
 /**
@@ -35,6 +37,8 @@ export class ClientKeeper {
   readonly #backoff: CrashBackoff;
   readonly #markerFile: string;
   #notRunning: Distress | null = null;
+  #reload: KeyReload | undefined;
+  #reasonToSpare: string | undefined;
 
   constructor(options: ClientKeeperOptions) {
     this.#options = options;
@@ -48,9 +52,33 @@ export class ClientKeeper {
     return this.#backoff.distress ?? this.#notRunning;
   }
 
+  /** A unit's state alone does not tell a crash loop from a stop, which can leave it failed too. */
+  explainDown(fault: Distress): Distress {
+    if (fault.code !== 'ValidatorDown' && fault.code !== 'Starting') return fault;
+    if (this.#backoff.distress) return this.#backoff.distress;
+    const isStopped = fault.kind === 'other' && this.#notRunning?.code === 'ValidatorDown';
+    return isStopped ? { ...fault, kind: 'interrupted' } : fault;
+  }
+
+  /** Set while the client runs with an earlier list of keys. It is no fault of the node. */
+  get pendingRestart(): Distress | null {
+    return this.#reload?.distress ?? null;
+  }
+
+  /** Leaves the restart for changed keys to the operator. */
+  spareClient(reason: string): void {
+    this.#reasonToSpare = reason;
+  }
+
   /** Runs until the signal aborts. */
   async run(signal: AbortSignal, signer: ServedKeys): Promise<void> {
-    const reload = new KeyReload({ ...this.#options, monitor: this.#monitor, signer });
+    const reload = new KeyReload({
+      ...this.#options,
+      monitor: this.#monitor,
+      signer,
+      getReasonToSpare: () => this.#reasonToSpare,
+    });
+    this.#reload = reload;
     let isResumed = await reload
       .mustStayStopped()
       .catch(logAndReturn('Checking the validator client', false));

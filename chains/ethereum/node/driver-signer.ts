@@ -1,4 +1,4 @@
-import { parseContinuation } from '../../../core/failover/continuation.ts';
+import { parseContinuation, parseReasonToSpare } from '../../../core/failover/continuation.ts';
 import { mayContinue } from '../../../core/safety/term-keys.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
@@ -103,6 +103,8 @@ export class SignerDriver implements Driver {
   }
 
   prepare(floor: Watermark, term?: Term, handover?: Buffer | null): void {
+    const reasonToSpare = handover && parseReasonToSpare(handover);
+    if (reasonToSpare) this.#options.keeper?.spareClient(reasonToSpare);
     this.#continued = this.#findContinued(term, handover);
     this.#host.signer.raise(toEthereumWatermark(floor), this.#continued);
     if (this.#options.config.chain.declareSource) this.#ceiling.begin(term);
@@ -141,14 +143,14 @@ export class SignerDriver implements Driver {
   }
 
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
+    const { keeper, monitor } = this.#options;
     // Nothing starts the client after a move, so it must already run on the standby.
-    const fault = isHolder
-      ? null
-      : await this.#options.monitor?.findStandbyDistress({ mustRun: true });
+    const fault = isHolder ? null : await monitor?.findStandbyDistress({ mustRun: true });
     const health = await this.#host.health(
       {
         isActivated: isHolder && this.#isGateOpen,
-        fault: fault ?? this.#options.keeper?.distress ?? null,
+        fault: (fault ? keeper?.explainDown(fault) : keeper?.distress) ?? fault ?? null,
+        notice: keeper?.pendingRestart,
       },
       signal,
     );

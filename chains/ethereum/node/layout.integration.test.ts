@@ -120,7 +120,7 @@ const useSigner = (
       writeDefinitions(
         keys.map((key) => ({ enabled: true, voting_public_key: key, type: 'web3signer', url })),
       );
-      return [];
+      return ['--init-slashing-protection'];
     case 'Nimbus':
       return [`--web3-signer-url=${url}`];
     case 'Lodestar':
@@ -278,10 +278,14 @@ describe.each(clientNames)('%s', (name) => {
       ...client.args.map((arg) => arg.replaceAll(data(), '/volume')),
     ];
     useSigner(name);
+    const extras: Partial<Record<ClientName, string>> = {
+      Lighthouse: '--init-slashing-protection',
+      Teku: '--validators-external-signer-public-keys=external-signer',
+    };
     const variables = {
       WEB3SIGNER: 'true',
       W3S_NODE: guardUrl,
-      VC_EXTRAS: name === 'Teku' ? '--validators-external-signer-public-keys=external-signer' : '',
+      VC_EXTRAS: extras[name] ?? '',
     };
     const layout = await inspect({
       ...stopped(args, inContainer(variables)),

@@ -37,10 +37,10 @@ export class EthereumMemberDriver implements MemberDriver {
   constructor(options: MemberDriverOptions<EthereumNode>) {
     this.#options = options;
     const { chain, paths, unit } = options.config;
-    const { systemctl, clock } = options;
+    const { systemctl, clock, readLaunch } = options;
     this.#keeper =
       systemctl && unit !== undefined
-        ? new ClientKeeper({ unit, stateDir: paths.stateDir, clock, systemctl })
+        ? new ClientKeeper({ unit, stateDir: paths.stateDir, clock, systemctl, readLaunch })
         : null;
     const memory = new ArbiterVersions({ stateDir: paths.stateDir, clock: options.clock });
     this.#arbiter = new ArbiterClient({
@@ -160,6 +160,7 @@ export class EthereumMemberDriver implements MemberDriver {
       {
         isActivated: isMember && this.#isGateOpen,
         fault: this.#fault ?? this.#keeper?.distress ?? null,
+        notice: this.#keeper?.pendingRestart,
       },
       signal,
     );

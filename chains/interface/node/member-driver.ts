@@ -46,6 +46,7 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
   };
   readonly state: StateFile;
   readonly clock: Clock;
+  readonly readLaunch?: DriverOptions['readLaunch'];
   readonly unitUid?: DriverOptions['unitUid'];
   readonly containerUid?: DriverOptions['containerUid'];
   /**

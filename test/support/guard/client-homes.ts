@@ -42,7 +42,7 @@ const [ours, theirs] = testKeys;
 const url = 'http://127.0.0.1:7450';
 const externalSigner = `--validators-external-signer-url=${url} --validators-external-signer-public-keys=${ours.publicKey}`;
 const ethereumFlags = {
-  Lighthouse: { signer: '', keymanager: '--http' },
+  Lighthouse: { signer: '--init-slashing-protection', keymanager: '--http' },
   Prysm: { signer: externalSigner, keymanager: '--rpc' },
   Teku: { signer: externalSigner, keymanager: '--validator-api-enabled' },
   Nimbus: { signer: `--web3-signer-url=${url}`, keymanager: '--keymanager' },

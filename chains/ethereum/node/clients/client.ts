@@ -63,6 +63,8 @@ export interface ClientRules extends SettingsSyntax {
   readonly detectsDoppelgangersByDefault?: boolean;
   /** Options that make the client derive its keys instead of reading them. */
   readonly derivingOptions?: readonly string[];
+  /** Without this option, it does not start with a key that its slashing protection lacks. */
+  readonly registersKeysOption?: string;
   /** Its beacon node can load keys too. */
   readonly signsInBeaconNode?: boolean;
   defaultDataFolder(facts: { settings: Settings; userHome: string; dataHome: string }): string;

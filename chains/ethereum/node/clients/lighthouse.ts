@@ -62,6 +62,7 @@ export const lighthouse: ClientRules = {
   dataOptions: ['datadir', 'd'],
   doppelgangerOptions: ['enable-doppelganger-protection'],
   apiOptions: ['http'],
+  registersKeysOption: 'init-slashing-protection',
   defaultDataFolder: ({ settings, userHome }) => {
     const unnamed = settings.isOn('testnet-dir', 't') ? 'custom' : 'mainnet';
     return join(userHome, '.lighthouse', settings.get('network') ?? unnamed);

@@ -16,15 +16,17 @@ const node = {
   signerPort: 7450,
 };
 const [first, second] = publicKeys;
+const flag = '--init-slashing-protection';
 const prysm = `validator --validators-external-signer-url=${url} --validators-external-signer-public-keys`;
 
 test.each([
-  ['Prysm, which fetches its keys', `${prysm}=${url}/api/v1/eth2/publicKeys`, [], false],
-  ['Prysm with a short list', `${prysm}=${first}`, [], true],
-  ['Lighthouse with every key', 'lighthouse vc', publicKeys, false],
-  ['Lighthouse without the added key', 'lighthouse vc', [first], true],
-  ['Lighthouse before its hand-over', 'lighthouse vc', [], false],
-])('%s', (_, command, defined, isMissing) => {
+  ['Prysm, which fetches its keys', `${prysm}=${url}/api/v1/eth2/publicKeys`, [], null],
+  ['Prysm with a short list', `${prysm}=${first}`, [], second],
+  ['Lighthouse with every key', `lighthouse vc ${flag}`, publicKeys, null],
+  ['Lighthouse that could not start with another', 'lighthouse vc', publicKeys, flag],
+  ['Lighthouse without the added key', `lighthouse vc ${flag}`, [first], second],
+  ['Lighthouse before its hand-over', 'lighthouse vc', [], null],
+])('%s', (_, command, defined, lacked) => {
   const folder = tempDirForTest('client-');
   const entries = defined.map(
     (key) => `{enabled: true, voting_public_key: '${key}', type: web3signer, url: '${url}'}`,
@@ -34,10 +36,10 @@ test.each([
   const launch = toPlainLaunch(`${command} --datadir=${folder}`);
   const missing = {
     state: 'on',
-    sentence: expect.stringContaining(second) as string,
-    fix: expect.stringContaining(url) as string,
+    sentence: expect.stringContaining(lacked ?? '') as string,
+    fix: expect.stringContaining(lacked === flag ? flag : url) as string,
   };
   expect(clientCheck.missingKeys?.(node, { launch, home: undefined })).toEqual(
-    isMissing ? missing : null,
+    lacked ? missing : null,
   );
 });

@@ -2,6 +2,7 @@ import { identifyFile, readClientFile } from '../../../../adapters/os/client-fil
 import type { ClientLaunch, Obstacle } from '../../../interface/node/launch.ts';
 import type { LayoutContext } from '../../../interface/node/layout.ts';
 import type { EthereumNode } from '../../config.ts';
+import { findAdditionObstacle } from './added-keys.ts';
 import type { InspectedClient } from './client.ts';
 import { findForeignKey } from './contents.ts';
 import { listClients, listImportsAtStart } from './find-client.ts';
@@ -116,6 +117,12 @@ export const listObstacles = async (
   clients: readonly InspectedClient[],
 ): Promise<Obstacle[]> => {
   const obstacles = listSettingObstacles(node, context, clients);
+  // A node that is bound already signs without this, and must be able to repeat its hand-over.
+  const { stage = 'unbound' } = context;
+  if (node.mode === 'signer' && stage === 'unbound') {
+    const next = clients.filter(({ view }) => !view.isRunning);
+    obstacles.push(...next.flatMap((client) => findAdditionObstacle(client) ?? []));
+  }
   const foreign = await findForeignKey(clients, new Set(node.publicKeys));
   if (foreign) {
     obstacles.push({

@@ -202,9 +202,14 @@ export class SignerHost {
   /**
    * @param status.isActivated whether keys should be loaded.
    * @param status.fault another reason why it cannot sign, reported if there is no worse one.
+   * @param status.notice reported while it signs, if nothing else is.
    */
   async health(
-    status: { readonly isActivated: boolean; readonly fault: Distress | null },
+    status: {
+      readonly isActivated: boolean;
+      readonly fault: Distress | null;
+      readonly notice?: Distress | null | undefined;
+    },
     signal: AbortSignal,
   ): Promise<Health> {
     this.#callers.refresh();
@@ -233,6 +238,7 @@ export class SignerHost {
         },
       };
     }
+    const notice = status.isActivated ? (status.notice ?? null) : null;
     return {
       synced,
       height,
@@ -241,7 +247,9 @@ export class SignerHost {
         this.shrinker.distress ??
         this.#callers.fault ??
         (isReachable
-          ? (this.#refusedVotes.distress ?? this.#refusals.getDistress(status.isActivated))
+          ? (this.#refusedVotes.distress ??
+            this.#refusals.getDistress(status.isActivated) ??
+            notice)
           : beaconDown(this.#chain.beacon)),
     };
   }

@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import { exportState } from '../../../../cli/commands/export-state/export-state.ts';
+import { parseDistressCode } from '../../../../core/compat/legacy-text.ts';
 import { maxEpochWaitMs } from '../../../../core/failover/assess/unsettled.ts';
+import { keyTrialMs } from '../../../../core/guard/key-trial.ts';
+import { eip3076 } from '../../../../core/safety/watermark.ts';
 import type { Arrangement } from '../../../support/life-cycle/rows.ts';
 import { validator } from '../enrolment.ts';
-import { robin } from '../operators.ts';
+import { jo, robin } from '../operators.ts';
 import { Prng } from '../prng.ts';
 import { advance } from '../unattended.ts';
 import { ChangingOperator } from './changes.ts';
@@ -125,6 +129,108 @@ test('a new term in place is refused before it stops a holder that KMS would giv
     await settle(deployment);
     await expectKeysToVote(operator, deployment);
   }));
+
+describe("the standby's client tries new keys first", () => {
+  const changeMs = keyTrialMs + 120_000;
+  const breakNextStarts = ({ machines }: Deployment, isBroken: boolean): void => {
+    for (const { process } of machines) process.isBroken = isBroken;
+  };
+  const readDistress = async ({ environment }: ChangingOperator, { world }: Deployment) =>
+    parseDistressCode(
+      await environment.type(robin, ({ records }) =>
+        records.readReport(validator, world.lease().holder),
+      ),
+    );
+
+  test('an addition that breaks it waits, and costs no duty', () =>
+    run(signer, { arrangement: 'standby' }, async (operator, deployment) => {
+      const { world } = deployment;
+      breakNextStarts(deployment, true);
+      deployment.missedMs = 0;
+      await operator.toggleKey(0);
+      await advance(world, changeMs);
+      expect([world.lease().term, deployment.missedMs]).toEqual([1, 0]);
+      breakNextStarts(deployment, false);
+      await operator.apply();
+      await advance(world, changeMs);
+      await expectKeysToVote(operator, deployment);
+    }));
+
+  test("a removal goes ahead, and leaves the holder's client running", () =>
+    run(signer, { arrangement: 'standby' }, async (operator, deployment) => {
+      const { world, holder } = deployment;
+      await operator.toggleKey(0);
+      await advance(world, changeMs);
+      const { pid } = holder.process;
+      breakNextStarts(deployment, true);
+      deployment.missedMs = 0;
+      await operator.toggleKey(0);
+      await advance(world, changeMs);
+      expect(deployment.missedMs).toBeLessThanOrEqual(signer.dutyMs);
+      holder.restartGuard();
+      await expectKeysToVote(operator, deployment);
+      expect([holder.process.pid, await readDistress(operator, deployment)]).toEqual([
+        pid,
+        'RestartPending',
+      ]);
+      breakNextStarts(deployment, false);
+      holder.process.end('crash', 1);
+      await advance(world, 60_000);
+      expect(await readDistress(operator, deployment)).toBeNull();
+    }));
+
+  test.each(['stopped', 'off'])('a standby that is %s holds nothing back', (state) =>
+    run(signer, { arrangement: 'standby' }, async (operator, deployment) => {
+      const { world, standby } = deployment;
+      if (state === 'stopped') standby?.systemd.stop();
+      else standby?.crash('a power cut');
+      await advance(world, 10_000);
+      await operator.toggleKey(0);
+      await advance(world, changeMs);
+      await expectKeysToVote(operator, deployment);
+    }),
+  );
+
+  test('a holder that is lost meanwhile is replaced', () =>
+    run(signer, { arrangement: 'standby', setup: 'auto' }, async (operator, deployment) => {
+      const { world, holder, standby } = deployment;
+      await advance(world, maxEpochWaitMs - epochMs);
+      await operator.toggleKey(0);
+      await advance(world, 20_000);
+      await operator.environment.cause('cut power', holder.name);
+      await operator.environment.eventually(() => expect(deployment.lastSigner).toBe(standby));
+    }));
+});
+
+test.each([
+  ['ethereum-signer', 0],
+  ['ethereum-keymanager', 0],
+  ['ethereum-signer', 3 * epochMs],
+] as const)("a removed key's history covers its votes: %s, cut off for %i ms", (name, cutOffMs) =>
+  run(models[name], { arrangement: 'one-node', policy: 'hold' }, async (operator, deployment) => {
+    const { world, network, holder } = deployment;
+    const { environment } = operator;
+    const key = spareKeys[0]?.publicKey ?? '';
+    const exportKey = () =>
+      environment.type(jo, (context) =>
+        exportState(context, validator, { format: 'eip3076', key: [key] }),
+      );
+    await operator.toggleKey(0);
+    await settle(deployment);
+    await expectKeysToVote(operator, deployment);
+    if (cutOffMs > 0)
+      world.beforeState('Reinstate', () => world.injectFault(holder.id, 'cutAws', cutOffMs));
+    await operator.toggleKey(0);
+    await expect(exportKey()).rejects.toMatchObject({ code: 'HolderSigns' });
+    await advance(world, Math.max(0, cutOffMs - 60_000));
+    const { json } = await environment.eventually(exportKey, 20_000);
+    await expectKeysToVote(operator, deployment);
+    const last = Math.floor(Number(network.votes?.findLast((vote) => vote.key === key)?.slot) / 32);
+    expect(eip3076.parse(json.watermark).target - last).toBeOneOf(
+      cutOffMs > 0 ? [0, 1, 2] : [0, 1],
+    );
+  }),
+);
 
 const failedMove: ClientEvent = {
   id: 'failed-move',
