@@ -1,5 +1,6 @@
 import { identityToRecipient } from 'age-encryption';
 import assert from 'node:assert/strict';
+import { getInterchangeWatermark } from '../../../../../chains/ethereum/keys/interchange.ts';
 import { sealKeystore } from '../../../../../chains/ethereum/keys/keystore.ts';
 import { interopSecret } from '../../../ethereum/keys.ts';
 import { derivePublicKeys } from '../../../ethereum/team.ts';
@@ -122,6 +123,12 @@ const removeKey = async (chain: Chain, site: ChangeSite): Promise<void> => {
   const applied = await applyKeys(chain, site);
   const later = listVotes(chain, site.holder, addedIndex).filter((slot) => slot > applied);
   assert.deepEqual(later, [], 'the removed key still attests');
+  const [publicKey = ''] = await derivePublicKeys([addedIndex]);
+  const [command = 'false'] = chain.guide.step("Export a removed key's history").commands;
+  await chain.operator.type(command.replace(/0x\w+/, publicKey));
+  const { target } = getInterchangeWatermark(chain.operator.read('history.json'));
+  const lastSlot = Math.max(...listVotes(chain, site.holder, addedIndex));
+  assert(target >= Math.floor(lastSlot / chain.net.slotsPerEpoch), 'its history lacks a vote');
 };
 
 export const listEthereumChanges = (chain: Chain): RoutineChange[] => [

@@ -74,6 +74,7 @@ export const startEthereum = async (
       if (mode === 'signer') holder.write('/var/lib/prysm/wallet-password.txt', 'of-a-new-wallet');
       installUnit(holder, headings.plain);
       await operator.follow(guide.step(headings.wayBack, 1), holder);
+      await operator.follow(guide.step(headings.wayBack, 2), holder);
     },
   };
 };
