@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { chainRoot, keyFile, publicKeys } from '../../../test/support/chains/ethereum.ts';
 import { t } from '../../../test/support/core.ts';
@@ -29,18 +29,30 @@ const holdTerm = async (
   await driver.demote();
 };
 
-test.each<[string, object | undefined, number, ((stateDir: string) => void)?]>([
+const loseWatermarkAndFailOnce = async (stateDir: string): Promise<void> => {
+  openState(stateDir).remove();
+  const full = new Error('ENOSPC');
+  vi.spyOn(HistoryStore.prototype, 'open').mockImplementationOnce(() => {
+    throw full;
+  });
+  const term = { term: 7, target: 9, continues: { from: 3 } };
+  await expect(holdTerm(stateDir, publicKeys, term)).rejects.toBe(full);
+  vi.restoreAllMocks();
+};
+
+test.each<[string, object | undefined, number, ((stateDir: string) => unknown)?]>([
   ['a term in place', { from: 3 }, 4],
   ['a term in place with an imported state', { from: 3, imported: at(6) }, 6],
   ['any other term', undefined, 9],
   ['a term that continues one which this node never opened', { from: 5 }, 9],
   ['a term in place on a restored disk', { from: 3 }, 9, invalidateTermRecord],
   ['a term in place without the watermark', { from: 3 }, 9, (dir) => openState(dir).remove()],
+  ['the same, and a failed write of the history', { from: 3 }, 9, loseWatermarkAndFailOnce],
 ])('after %s (%j), a kept key votes above epoch %i', async (_, continues, expected, damage) => {
   const stateDir = tempDirForTest('signer-');
   await holdTerm(stateDir, publicKeys, { term: 1, target: 2 });
   await holdTerm(stateDir, publicKeys.slice(0, 1), { term: 3, target: 4 });
-  damage?.(stateDir);
+  await damage?.(stateDir);
   await holdTerm(stateDir, publicKeys, { term: 7, target: 9, continues });
   const histories = new HistoryStore({
     file: join(stateDir, 'signed.jsonl'),

@@ -92,10 +92,9 @@ export class SignerDriver implements Driver {
     return this.#host.signer.sign(publicKey, body);
   }
 
-  /** Call it before the watermark is raised, which would hide that it was lost. */
   #findContinued(term?: Term, handover?: Buffer | null): ContinuedKeys | undefined {
     const stated = handover && parseContinuation(handover);
-    if (!stated || term === undefined || this.lostWatermark()) return undefined;
+    if (!stated || term === undefined) return undefined;
     const record = this.#record.load();
     if (!mayContinue(stated, term, record?.term ?? null)) return undefined;
     const floor = stated.imported && toEthereumWatermark(stated.imported);
@@ -105,6 +104,8 @@ export class SignerDriver implements Driver {
   prepare(floor: Watermark, term?: Term, handover?: Buffer | null): void {
     const reasonToSpare = handover && parseReasonToSpare(handover);
     if (reasonToSpare) this.#options.keeper?.spareClient(reasonToSpare);
+    // Raising the watermark hides that it was lost, also from a retry after a failed write.
+    if (this.lostWatermark()) this.#record.remove();
     this.#continued = this.#findContinued(term, handover);
     this.#host.signer.raise(toEthereumWatermark(floor), this.#continued);
     if (this.#options.config.chain.declareSource) this.#ceiling.begin(term);
