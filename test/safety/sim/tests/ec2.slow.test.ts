@@ -37,9 +37,10 @@ const withDistortedEc2 =
             });
             return { ...response, current: answer };
           };
+          const previewStop = power.previewStop.bind(power);
           return act(
             input,
-            { ...deps, power: { ...power, describe: describeInstance, off } },
+            { ...deps, power: { ...power, describe: describeInstance, off, previewStop } },
             ...rest,
           );
         };
