@@ -37,6 +37,8 @@ export type DistressCode =
   | 'VerifyingStop'
   /** The guard failed to sign with a throwaway key when it started. */
   | 'CannotSign'
+  /** CometBFT: the node responds, but is not connected to its guard. */
+  | 'SignerNotDialled'
   /** The guard could not check its node. */
   | 'HealthUnknown'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */
