@@ -6,7 +6,7 @@ import {
   listRoleApprovers,
   parseSessionRole,
 } from '../../../core/config/roles.ts';
-import { requireStatement } from '../../operations/apply/apply.ts';
+import { requireStatement } from '../../operations/apply/statement.ts';
 import { checkApprovers } from '../../operations/checks/check-config.ts';
 import {
   attempt,

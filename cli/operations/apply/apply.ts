@@ -1,9 +1,7 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { isPlaceholder } from '../../../core/approvals/statement.ts';
-import { falseAttestationWarning } from '../../../core/watch/still-signing.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
-import { type Context, parseFreeText } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { reviewVantages } from '../stack/vantage-reach.ts';
 import {
@@ -35,8 +33,7 @@ import { readStartingWatermarks, writePlan } from './write-plan.ts';
 import type { applyJson } from './json.ts';
 import { finishChanges } from './finish.ts';
 import { reviewGuardFiles } from '../nodes/review-files.ts';
-
-const minStatementLength = 20;
+import { readStatement, requireStatement } from './statement.ts';
 
 export interface ApplyOptions extends DiffOptions {
   readonly yes?: boolean;
@@ -56,52 +53,6 @@ export interface ApplyOptions extends DiffOptions {
   /** The caller goes on to test the fences of each validator that it prepares. */
   readonly testsFences?: boolean;
 }
-
-/**
- * The statement that enrolment requires, from `--attest` or a prompt. Empty if no validator is
- * being enrolled, or there is no terminal.
- */
-const readStatement = async (
-  context: Context,
-  enrolling: readonly ValidatorConfig[],
-  { attest }: ApplyOptions,
-): Promise<string> => {
-  if (attest !== undefined) return parseFreeText(attest, '--attest');
-  if (enrolling.length === 0) return '';
-  const typed = await context.ask(
-    `${falseAttestationWarning}\nWhere was the key until now, and what did you do so that no other copy of it can sign?`,
-  );
-  return typed === null || typed === '' ? '' : parseFreeText(typed, '--attest');
-};
-
-/**
- * A node may sign on the strength of this statement, so it must say something.
- * @throws BatonError InputInvalid.
- */
-export const requireStatement = (
-  action: string,
-  configs: readonly ValidatorConfig[],
-  statement: string,
-): void => {
-  if (configs.length === 0) return;
-  const names = configs.map(({ id }) => id).join(', ');
-  const field = '--attest';
-  const fix = `Use ${field} to state where the key was, and what you did so that no copy of it can sign (at least ${minStatementLength} characters).${action === 'enrolling' ? ' To store only the nodes and test their fences first, add --prepare instead.' : ''}`;
-  if (statement.length < minStatementLength) {
-    throw new BatonError(
-      'InputInvalid',
-      `${action} ${names} needs your statement that no other copy of the key can sign`,
-      { field, fix },
-    );
-  }
-  if (isPlaceholder(statement, names.split(', '))) {
-    throw new BatonError(
-      'InputInvalid',
-      'the statement is only the example that Baton shows, and does not describe this key',
-      { field, fix },
-    );
-  }
-};
 
 const confirmChanges = async (
   context: Context,
@@ -156,8 +107,7 @@ const confirmSilence = async (
 ): Promise<Silence> => {
   if (await requireSilentKeys(context, admissions)) return 'confirmed';
   const configs = admissions.flatMap(({ mustBeSilent }) => mustBeSilent ?? []);
-  const statement =
-    options.attest || (await readStatement(context, configs, { yes: options.yes === true }));
+  const statement = options.attest || (await readStatement(context, configs, {}));
   requireStatement('giving a new key to', configs, statement);
   const isAccepted = options.yes || (await context.confirm('Enrol on your statement alone?'));
   return isAccepted ? 'attested' : 'declined';
