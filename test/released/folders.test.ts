@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -8,6 +8,7 @@ import type { Vote } from '../../chains/cometbft/node/privval/read.ts';
 import { Signer } from '../../chains/cometbft/node/privval/signer.ts';
 import { HistoryStore } from '../../chains/ethereum/node/signer/store.ts';
 import { readImportedFiles } from '../../chains/ethereum/node/import-record.ts';
+import { isForeignWallet } from '../../chains/ethereum/node/foreign-wallets.ts';
 import { LastStop } from '../../chains/shared/node/last-stop.ts';
 import { FinalVotes } from '../../chains/solana/node/final-votes.ts';
 import { TermRecordFile } from '../../chains/shared/node/term-record.ts';
@@ -17,10 +18,12 @@ import { term } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { parseGuardConfig } from '../../guard/config/config.ts';
+import { readIdentityFile } from '../../guard/config/identity-file.ts';
 import { identifyHomeTable } from '../../guard/state/table-file.ts';
 import { persistTerm } from '../../guard/state/term-file.ts';
 import { WriterFile } from '../../guard/state/writer-file.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
+import { vector } from '../support/chains/keystore.ts';
 import { tempDirForTest } from '../support/temp-dir.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
 import { laterReleases, releases } from './tree.ts';
@@ -217,4 +220,16 @@ test.each<[string, (stateDir: string) => unknown, unknown]>([
     sample<Record<string, StoredFolder>>('32ff8cbb', 'folders.json')[name] ?? {},
   );
   expect(read(stateDir)).toEqual(expected);
+});
+
+test('the files that dbbcb42a added keep their meaning', () => {
+  const folders = sample<Record<string, StoredFolder>>('dbbcb42a', 'folders.json');
+  const stateDir = tempDirForTest('released-');
+  restoreFolder(stateDir, { ...folders['ethereum-keymanager'], ...folders['ethereum'] });
+  const publicKeys = [vector.publicKey];
+  const installation = { keyId: 'k', paths: { stateDir }, chain: { kind: 'ethereum' } };
+  expect(readIdentityFile(installation)).toEqual({ publicKeys });
+  expect(new TermRecordFile(stateDir).load()).toEqual({ term: 2, exact: true, keys: publicKeys });
+  writeFileSync(join(stateDir, 'wallet'), 'wallet');
+  expect(isForeignWallet(stateDir, join(stateDir, 'wallet'))).toBe(true);
 });

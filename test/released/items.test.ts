@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
 import { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import { ArbiterStore } from '../../adapters/aws/stores/arbiter.ts';
+import { ExpiringItems } from '../../adapters/aws/stores/expiring-items.ts';
 import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
 import type { Table } from '../../adapters/aws/stores/items.ts';
 import { KeyClaims } from '../../adapters/aws/stores/key-claims.ts';
@@ -16,7 +17,7 @@ import { createRecords, type Records } from '../../adapters/aws/stores/records.t
 import { RelayLog } from '../../adapters/aws/stores/relay-log.ts';
 import { SlackThreads } from '../../adapters/aws/stores/slack-threads.ts';
 import { TableCheck } from '../../adapters/aws/stores/table.ts';
-import { listKeys } from '../../cli/operations/seal/chain-keys.ts';
+import { listBoxedKeys, listKeys } from '../../cli/operations/seal/chain-keys.ts';
 import { hashJson } from '../../core/canonical.ts';
 import {
   batchId,
@@ -26,10 +27,12 @@ import {
   type NodeId,
   type ValidatorId,
 } from '../../core/safety/ids.ts';
+import type { Sealed } from '../../core/safety/lease.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
+import { never } from '../support/deps.ts';
 import { restoreItems, sample } from './stored.ts';
 import { releases } from './tree.ts';
 
@@ -42,7 +45,7 @@ let dynamo: LocalDynamo;
 let table: Table;
 
 type Read = (
-  names: readonly [string, string, string],
+  names: readonly [string, string, string, ...string[]],
   whole: Record<string, unknown>,
 ) => Promise<unknown>;
 const [v, n] = [
@@ -132,7 +135,12 @@ const secondReaders: Readonly<Record<string, Read>> = {
 const readKeyClaim: Read = async ([, , hash], whole) => {
   const id = v(String(whole['validator']));
   const stored = (await records().readConfig(id)) ?? (await records().past.retirement(id));
-  const key = stored && listKeys(stored.config).find(({ name }) => hashJson(name) === hash);
+  if (!stored) return undefined;
+  const keys = [
+    ...listKeys(stored.config),
+    ...listBoxedKeys(stored.config, await records().readVault(id)),
+  ];
+  const key = keys.find(({ name }) => hashJson(name) === hash);
   return key && new KeyClaims(table).read(key.name);
 };
 
@@ -171,7 +179,7 @@ const rentedSwitch = {
 } as const;
 
 /** With the kinds that 32ff8cbb added. */
-const readers: Readonly<Record<string, Read>> = {
+const fourthReaders: Readonly<Record<string, Read>> = {
   ...thirdReaders,
   'config switch': async ([, , node], whole) =>
     (await records().servers.isConfirmed(n(node), rentedSwitch)) && whole,
@@ -185,11 +193,40 @@ const readers: Readonly<Record<string, Read>> = {
   'watch overload': ([, , vantage]) => records().readOverload(vantage),
 };
 
+/** With the kinds that dbbcb42a added. */
+const readers: Readonly<Record<string, Read>> = {
+  ...fourthReaders,
+  'config command': ([validator, , node]) =>
+    records().orders.readCommand({ validator: v(validator), node: n(node) }),
+  'config order': ([, , node]) => records().orders.readPower(n(node)),
+  'fence guard': ([validator, , node]) => records().servers.readGuardStart(v(validator), n(node)),
+  'looks heads': async ([validator]) => ({
+    heads: await new Approvals(table).readHeads(v(validator)),
+  }),
+  'node identity': ([, , validator, node = '']) =>
+    records().readIdentity({ validator: v(validator), node: n(node) }),
+  'term keys': ([, , validator, , node = ''], { term: number, id }) =>
+    records().readTermKeys(
+      { validator: v(validator), node: n(node) },
+      { term: Number(number), sealed: { box: id } as Sealed },
+    ),
+  stamp: async ([day, ...name]) => {
+    const { stamps } = await new ExpiringItems(table).list(never);
+    return stamps.find((stamp) => stamp.day === Number(day) && stamp.name === name.join('#'));
+  },
+  'survey rehearsal': ([, validator]) => records().journal.readRehearsal(v(validator)),
+  'vault staged': async ([validator]) => {
+    const vault = await records().vaults.readStaged(v(validator));
+    return { vault, hash: hashJson(vault) };
+  },
+};
+
 const readersByRelease = {
   '37763fa': firstReaders,
   '0f1f427': secondReaders,
   d2b13393: thirdReaders,
-  '32ff8cbb': readers,
+  '32ff8cbb': fourthReaders,
+  dbbcb42a: readers,
 };
 
 /** Duty health is stored compressed. */
@@ -200,7 +237,8 @@ const inflate = (stored: Record<string, unknown>): object =>
 
 const getKind = (item: Item): string => {
   const [prefix = '', first, ...rest] = getKey(item).split('#');
-  if (first === 'summary') return `${prefix} ${first}`;
+  if (getKey(item).startsWith('node##keys#')) return 'term keys';
+  if (first === 'summary' || first === 'rehearsal') return `${prefix} ${first}`;
   const variants = [...rest, ...('retired' in item ? ['retired'] : [])];
   return (
     variants.map((variant) => `${prefix} ${variant}`).find((kind) => kind in readers) ?? prefix
@@ -228,9 +266,11 @@ describe.each(releases)('%s', (release) => {
 
   describe('an item of the release keeps its meaning', () => {
     test.each(items.map((item) => [getKey(item), item] as const))('%s', async (pk, item) => {
-      const { pk: _, ...stored } = unmarshall(item);
-      const [, first = '', second = '', third = ''] = pk.split('#');
-      expect(await readers[getKind(item)]?.([first, second, third], stored)).toMatchObject(
+      // `needs` shuts out older readers, and a vault's `revision` serves conditional writes.
+      const { pk: _, needs, ...stored } = unmarshall(item);
+      if (needs !== undefined) delete stored['revision'];
+      const [, first = '', second = '', third = '', ...rest] = pk.split('#');
+      expect(await readers[getKind(item)]?.([first, second, third, ...rest], stored)).toMatchObject(
         inflate(stored),
       );
     });
@@ -277,6 +317,18 @@ describe.each(releases)('%s', (release) => {
         expect((await keys.open({ sealed, validator })).toString('base64')).toBe(expected);
       },
     );
+    if (items.some((item) => 'batches' in item)) {
+      test('in batches opens for the node that it was released to', async () => {
+        const sealed = sample<Sealed>(release, 'released-batches.json');
+        const validator = v('pool');
+        const stored = await records().readTermKeys(
+          { validator, node: sealed.node },
+          { term: 1, sealed },
+        );
+        const opened = await keys.openAll({ sealed, validator }, stored!);
+        expect(new Set(opened.toString().match(/\w+/g)?.map(Number))).toEqual(new Set([1, 2, 3]));
+      });
+    }
     test('opens for the holder, from the lease and from its membership', async () => {
       const [lease, member] = [
         await new LeaseStore(table).read(v('drill')),

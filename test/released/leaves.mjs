@@ -80,12 +80,13 @@ const filesIn = (folder) =>
     ]),
   );
 /** A release stores all that the earlier ones did. */
-const earlierReleases = ['37763fa', '0f1f427', 'd2b13393'];
+const earlierReleases = ['37763fa', '0f1f427', 'd2b13393', '32ff8cbb'];
 const importAfter = (count, script) =>
   earlierReleases.slice(0, count).includes(basename(out)) ? null : import(script);
 const later = await importAfter(1, './leaves-0f1f427.mjs');
 const third = await importAfter(2, './leaves-d2b13393.mjs');
 const fourth = await importAfter(3, './leaves-32ff8cbb.mjs');
+const fifth = await importAfter(4, './leaves-dbbcb42a.mjs');
 
 /** A whole failover with two questions to people, and after it a command of each kind. */
 const scenario = scenarios.attested;
@@ -268,6 +269,7 @@ try {
   const more = await later?.storeItems(sampling);
   const prepared = await third?.storeItems(sampling);
   await fourth?.storeItems(sampling);
+  await fifth?.storeItems(sampling);
   await look();
   keep('keys.json', {
     keyId: cloud.deployment.custodyKey,
@@ -378,6 +380,7 @@ try {
   folderOf('polkadot', 2, () => undefined);
   await later?.storeFiles({ dir, clock: systemClock });
   await fourth?.storeFiles({ dir });
+  await fifth?.storeFiles({ dir, clock: systemClock });
   for (const name of chainFolders) folders[name] = filesIn(join(dir, name));
   keep('folders.json', folders);
   if (existsSync(join(amber.sandbox.root, 'etc/baton/drill.json'))) {

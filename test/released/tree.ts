@@ -13,7 +13,7 @@ const root = join(import.meta.dirname, '..', '..');
  * The released commits, oldest first. Whatever one of them stored, and whatever uses one of them,
  * must keep working.
  */
-export const releases = ['37763fa', '0f1f427', 'd2b13393', '32ff8cbb'] as const;
+export const releases = ['37763fa', '0f1f427', 'd2b13393', '32ff8cbb', 'dbbcb42a'] as const;
 export type Release = (typeof releases)[number];
 
 /** The first release, and the others. */
