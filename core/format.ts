@@ -37,6 +37,10 @@ export const formatList = (names: readonly string[]): string =>
   names.slice(0, maxNamed).join(', ') +
   (names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '');
 
+export const shortKeyLength = 10;
+
+export const shortenKey = (publicKey: string): string => `${publicKey.slice(0, shortKeyLength)}…`;
+
 export const replaceIdsWithNames = (
   {
     config,

@@ -126,6 +126,8 @@ export interface ChainProbe<Config = MonitoredConfig> {
   getQuietDelay?(config: Config, endpoint: Endpoint, withinMs: DurationMs): Promise<number | null>;
   /** What a planned move may miss, for operators. Null if this vantage does not know. */
   describeMissedDuties?(config: Config, endpoint: Endpoint): Promise<string | null>;
+  /** For a set of keys: those of `keys` that have duties. Null if this vantage does not know. */
+  findActiveKeys?(endpoint: Endpoint, keys: readonly string[]): Promise<string[] | null>;
 }
 
 /** Adapts the probe of a chain with a schedule, whose methods take a parsed configuration. */
@@ -134,7 +136,11 @@ export const withParsedConfig = <Config>(
   probe: Required<
     Omit<
       ChainProbe<Config>,
-      'findAwaitedDuty' | 'getActiveKey' | 'isUpgradeHeight' | 'describeMissedDuties'
+      | 'findAwaitedDuty'
+      | 'getActiveKey'
+      | 'isUpgradeHeight'
+      | 'describeMissedDuties'
+      | 'findActiveKeys'
     >
   >,
 ): ChainProbe => ({

@@ -77,6 +77,12 @@ export interface Chains {
   ): Promise<number | null>;
   /** What a planned move may miss, for operators. Null on chains whose plans do not say. */
   describeMissedDuties?(config: MonitoredConfig, signal: AbortSignal): Promise<string | null>;
+  /** Those of `keys` that any vantage shows as active, or null if none responds. */
+  findActiveKeys?(
+    config: MonitoredConfig,
+    keys: readonly string[],
+    signal: AbortSignal,
+  ): Promise<ReadonlySet<string> | null>;
   /** Null unless all vantages that show one agree. */
   getActiveKey?(config: MonitoredConfig, signal: AbortSignal): Promise<ActiveKey | null>;
   /** Whether any vantage shows that the chain has scheduled an upgrade for this height. */
@@ -206,6 +212,12 @@ export const createChains = (
         first !== undefined &&
         duties.every((duty) => encodeWatermark(duty) === encodeWatermark(first));
       return agree && duties.length >= config.policy.verdict.vantages ? first : null;
+    },
+    findActiveKeys: async (config, keys, signal) => {
+      const results = await queryAll(config, signal, async (probe, endpoint) =>
+        probe.findActiveKeys?.(endpoint, keys),
+      );
+      return results.some(Boolean) ? new Set(results.flatMap((active) => active ?? [])) : null;
     },
     getActiveKey: async (config, signal) => {
       const results = await queryAll(config, signal, async (probe, endpoint) =>

@@ -376,6 +376,12 @@ export const parseFreeText = (text: string, option: string): string =>
     fix: `Shorten ${option}.`,
   });
 
+export const notConfirmed = (): BatonError =>
+  new BatonError('ApprovalInvalid', 'nothing was changed: it was not confirmed', {
+    reason: 'NotConfirmed',
+    fix: 'Add --yes to skip the confirmation.',
+  });
+
 /** @throws BatonError ApprovalInvalid unless `--yes` was given or the operator confirms. */
 export const requireYes = async (
   { confirm }: Pick<Context, 'confirm'>,
@@ -384,10 +390,7 @@ export const requireYes = async (
   expected?: string,
 ): Promise<void> => {
   if (yes || (await confirm(question, expected))) return;
-  throw new BatonError('ApprovalInvalid', 'nothing was changed: it was not confirmed', {
-    reason: 'NotConfirmed',
-    fix: 'Add --yes to skip the confirmation.',
-  });
+  throw notConfirmed();
 };
 
 /** @throws BatonError NothingToMove for an active-active validator, where every member signs. */

@@ -1,4 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
+import { formatList, shortenKey } from '../format.ts';
+import { keyFields, type KeyFields } from '../safety/term-keys.ts';
 
 /** The keys of a validator, as the admission check compares them. */
 
@@ -56,6 +58,15 @@ export const describeKeys = ([first, ...rest]: readonly ChainKey[]): string => {
   return rest.length === 0
     ? `the key ${first.publicKey}`
     : `the key ${first.publicKey} (and ${rest.length} more)`;
+};
+
+export const formatKeys = (publicKeys: readonly string[]): string =>
+  formatList(publicKeys.map(shortenKey));
+
+/** Empty for a configuration that names only an account, whose key the chain knows. */
+export const listNamedKeys = (fields: KeyFields | ValidatorConfig['chain']): string[] => {
+  const { publicKeys, publicKey, identity } = keyFields.parse(fields);
+  return publicKeys ?? [publicKey, identity].filter((key) => key !== undefined);
 };
 
 /** Whether the validator has several keys that sign, and can be fenced, independently. */

@@ -104,6 +104,7 @@ export const describeBatch = (
   options: {
     readonly powerCut?: string | undefined;
     readonly sharing?: string | undefined;
+    readonly risk?: string;
     readonly validator?: ValidatorId;
   } = {},
 ): string => {
@@ -114,6 +115,7 @@ export const describeBatch = (
     cause: describeCause(batch),
     effect: describeEffect(batch),
     powerCut: sharing === undefined ? powerCut : `${powerCut} ${sharing}`,
+    risk: truncateText(options.risk ?? '', maxDetailLength),
     approvers: batch.policies.length > 1 ? `${policies}.` : undefined,
   };
   const spaceLeft = maxRequestLength - joinRequestText({ ...parts, moves: '.' }).length;

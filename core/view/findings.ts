@@ -344,7 +344,7 @@ const listNodeFindings = (
   }
   const differences = config && lease ? listDifferentSettings(config, current.build) : [];
   if (differences.some((setting) => isNamedByTerm(current.build, setting))) {
-    const text = `${name} still has the keys from before the last change, and gets the new ones with its next term.`;
+    const text = `${name} still has the keys from before the last change, and gets the new ones with its next term. To cancel that change, run baton undo ${current.validator}. To finish it:`;
     return [warn('using its old keys', text, 'baton apply validators.yaml')];
   }
   const isArmed = current.armed && current.armedTerm === lease?.releasedTerm;

@@ -41,22 +41,36 @@ import { prepareBatchRequest } from './batch-approval.ts';
 import { electRequest, readPowerOffNotice, type PowerOffNotice } from './incident-request.ts';
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { describeKeyRisk } from './request-keys.ts';
 import { findOutagePage } from './request-page.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
 
-/** @param missed what a planned move may miss. */
+interface RequestFacts {
+  /** What a planned move may miss. */
+  readonly missed: string | null;
+  /** Which keys come and go. */
+  readonly keys: string;
+  readonly wayBack: boolean;
+}
+
 const describeRequest = (
   config: ValidatorConfig,
   input: z.output<typeof contract.input>,
-  { missed, wayBack }: { readonly missed: string | null; readonly wayBack: boolean },
+  { missed, keys, wayBack }: RequestFacts,
 ): RequestText => {
   switch (input.purpose) {
     case 'attestation':
       return describeAttestationRequest(config, input.plan, input);
     case 'power':
       return describePowerCutRequest(config, input.plan, input);
-    case 'approval':
-      return describePlanRequest(config, { ...input.plan, ...(wayBack && { wayBack }) }, missed);
+    case 'approval': {
+      const text = describePlanRequest(
+        config,
+        { ...input.plan, ...(wayBack && { wayBack }) },
+        missed,
+      );
+      return { ...text, risk: [keys, text.risk].filter(Boolean).join(' ') };
+    }
   }
 };
 
@@ -138,7 +152,12 @@ const buildRecord = async (
     );
   }
   const isPlanned = input.purpose === 'approval' && plan.kind === 'switchover' && !listed;
-  const missed = isPlanned ? await readMissedDuties(deps, config, signal) : null;
+  const [missed, keys] = await Promise.all([
+    isPlanned ? readMissedDuties(deps, config, signal) : null,
+    input.purpose === 'approval'
+      ? describeKeyRisk(deps, { config, plan, batch: listed?.batch }, signal)
+      : '',
+  ]);
   const wayBack =
     input.purpose === 'approval' && !listed && (await offersWayBack(deps, plan, signal));
   const powerOff =
@@ -148,9 +167,10 @@ const buildRecord = async (
   const description = listed
     ? describeBatch(listed.batch, {
         validator: plan.validator,
+        risk: keys,
         ...describeListedCut(config, plan, listed.batch, powerOff),
       })
-    : joinRequestText(describeRequest(config, input, { missed, wayBack }));
+    : joinRequestText(describeRequest(config, input, { missed, keys, wayBack }));
   const nowMs = deps.clock.epochMs();
   return {
     ...identity,

@@ -75,6 +75,7 @@ export const itemKeys = {
   planned: (validator: string) => `planned#${validator}`,
   vault: (validator: string) => `vault#${validator}`,
   stagedVault: (validator: string) => `vault#${validator}#staged`,
+  unusedBox: (validator: string, hash: string) => `vault#${validator}#unused#${hash}`,
   approval: (id: string) => `approval#${id}`,
   approvals: (validator: string) => `approvals#${validator}`,
   /** A list of moves, how it ended, and the id of its approval request. */

@@ -16,6 +16,7 @@ import { OrderRecords } from './order-records.ts';
 import { PastConfigs } from './past-configs.ts';
 import { Reservations } from './reservations.ts';
 import { termKeyRecords } from './term-keys.ts';
+import { UnusedBoxes } from './unused-boxes.ts';
 import { Vaults, type Vault } from './vault.ts';
 import { VoteLog } from './vote-log.ts';
 import { watchRecords } from './watch-records.ts';
@@ -43,6 +44,7 @@ export const createRecords = (table: Table) => {
     votes: new VoteLog(table),
     past: new PastConfigs(table),
     vaults,
+    unusedBoxes: new UnusedBoxes(table),
     readVault(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {
       return vaults.readKey(validator, signal);
     },

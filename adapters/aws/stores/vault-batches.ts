@@ -6,7 +6,7 @@ import { listBoxes, type Batch, type Vault } from './vault.ts';
 /** DynamoDB's limit is 409,600 bytes, and it counts less than JSON does. */
 const maxBytes = 390_000;
 
-export const listHeldKeys = (batches: readonly Batch[]): string[] => [
+export const listHeldKeys = (batches: readonly Pick<Batch, 'publicKeys'>[]): string[] => [
   ...new Set(batches.flatMap(({ publicKeys }) => publicKeys)),
 ];
 
@@ -23,7 +23,7 @@ export const listBatches = (
   ...(batches?.further ?? []),
 ];
 
-/** Drops each batch that holds none of `current`. The batches must hold all of those keys. */
+/** Omits each batch that holds none of `current`. The batches must hold all of those keys. */
 export const joinBatches = (
   batches: readonly Batch[],
   current: readonly string[],

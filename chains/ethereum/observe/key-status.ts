@@ -1,3 +1,4 @@
+import { shortenKey } from '../../../core/format.ts';
 import type { Validator } from '../protocol/beacon.ts';
 
 /** The statuses of keys, and how messages name them. */
@@ -10,8 +11,6 @@ export const isEarning = (key: Validator): boolean => isActive(key) && !key.vali
 export const hasExited = ({ status }: Validator): boolean => /^(exited|withdrawal)/.test(status);
 
 const maxNamedKeys = 5;
-
-export const shortenKey = (publicKey: string): string => `${publicKey.slice(0, 10)}…`;
 
 export const formatKey = ({ index, validator }: Validator): string =>
   `${index} (${shortenKey(validator.pubkey)})`;

@@ -16,7 +16,7 @@ import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { beacon, readSync, type Sync, type Validator } from '../protocol/beacon.ts';
 import { readCurrentSlot } from '../protocol/current-slot.ts';
 import { parseConfig, type EthereumConfig } from '../config.ts';
-import { describeKeys, isEarning, listSlashed } from './key-status.ts';
+import { describeKeys, isActive, isEarning, listSlashed } from './key-status.ts';
 import { evaluateLatestDuties, type DutyFinding } from './latest-duties.ts';
 import { describeMissedDuties, getQuietDelay } from './move-time.ts';
 import { searchSignature } from './signature-search.ts';
@@ -171,6 +171,11 @@ export const ethereumProbe: ChainProbe = {
     getQuietDelay(parseConfig(config.chain), endpoint, withinMs).catch(
       logAndReturn('Reading the upcoming duties', null),
     ),
+  findActiveKeys: (endpoint, keys) =>
+    beacon
+      .validators(endpoint, keys)
+      .then((found) => found.filter(isActive).map(({ validator }) => validator.pubkey))
+      .catch(logAndReturn('Reading the status of the keys', null)),
   describeMissedDuties: (config, endpoint) =>
     describeMissedDuties(parseConfig(config.chain), endpoint, config.timing.quietWaitMs).catch(
       logAndReturn('Reading the upcoming duties', null),

@@ -8,36 +8,27 @@ import { endClaim, isEnded } from '../../../core/safety/lease.ts';
 import { formatDuty, getLastCoveredHeight } from '../../../core/safety/watermark.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import {
-  checkAdmission,
   checkExistingKeys,
   requireSilentKeys,
   withClaims,
-  type Admission,
 } from '../../operations/admission/admit.ts';
 import { requireNoKeyOnNodes } from '../../operations/admission/handed-over.ts';
 import { highestWatermark, raiseStartingWatermark } from '../../operations/admission/watermark.ts';
 import { explainsSignatures } from '../../operations/admission/own-signer.ts';
 import { adviseUnconfirmed, type ChainNotSeenOption } from '../../operations/admission/silence.ts';
-import { type Context, parseValidator, requireYes } from '../../operations/context.ts';
+import {
+  type Context,
+  notConfirmed,
+  parseValidator,
+  requireYes,
+} from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { formatChange, withRollouts, diffValidator } from '../../operations/plan/changes.ts';
-import { checkImportedState } from '../../operations/plan/watermarks.ts';
-import { readStartingWatermark, writeChange } from '../../operations/apply/write.ts';
+import { diffFile } from '../../operations/plan/changes.ts';
+import { checkImportedState, requireAccepted } from '../../operations/plan/watermarks.ts';
+import { apply, type ApplyOptions } from '../../operations/apply/apply.ts';
 import type { undoJson } from './json.ts';
-import { finishChanges } from '../../operations/apply/finish.ts';
 
-export interface UndoOptions extends ChainNotSeenOption {
-  readonly yes?: boolean;
-}
-
-/** A watermark never falls, and `undo` has no option to accept one that is far ahead. */
-const requireNearState = async (
-  context: Context,
-  admission: Admission | undefined,
-): Promise<void> => {
-  const far = admission && (await checkImportedState(context, admission.config, admission.staged));
-  if (far) throw new BatonError('InputInvalid', far.sentence, { fix: far.fix });
-};
+export type UndoOptions = ChainNotSeenOption & Pick<ApplyOptions, 'yes' | 'attest' | 'acceptFloor'>;
 
 /** An ended lease's watermark cannot be raised, so the chain must pass what was signed without it. */
 const requireNoFutureDuty = async (
@@ -61,6 +52,11 @@ const requireNoFutureDuty = async (
   }
 };
 
+const changedMeanwhile = (id: string): BatonError =>
+  new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
+    fix: `baton status ${id}`,
+  });
+
 const restoreRetired = async (
   context: Context,
   retired: Retirement,
@@ -81,9 +77,7 @@ const restoreRetired = async (
     await context.records.writeFleet([id]);
     if (await context.records.past.restore(retired)) return;
     if (await context.records.past.retirement(id)) await context.records.dropFromFleet(id);
-    throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
-      fix: `baton status ${id}`,
-    });
+    throw changedMeanwhile(id);
   };
   if (lease) await requireNoKeyOnNodes(context, config, lease);
   // Without a lease nothing is revived: a retired arbiter is closed permanently.
@@ -94,7 +88,10 @@ const restoreRetired = async (
       purpose: 'restore',
       maySignHere: await explainsSignatures(context, config),
     }));
-  await requireNearState(context, admission);
+  const far = await checkImportedState(context, config, admission?.staged);
+  if (far) {
+    await requireAccepted(context, far, { accepted: options.acceptFloor, mayPrompt: !options.yes });
+  }
   await requireYes(
     context,
     options.yes,
@@ -119,8 +116,7 @@ const restoreRetired = async (
 };
 
 /**
- * `baton undo`: restores the previous configuration, with the checks of `apply`. A second undo
- * restores the change.
+ * `baton undo`: applies the previous configuration. A second undo restores the change.
  */
 export const undo = async (
   context: Context,
@@ -147,35 +143,18 @@ export const undo = async (
       fix: 'Edit the file, then: baton apply validators.yaml',
     });
   }
-  const { change } = await diffValidator(context, checkValidator(before, registry));
-  const admissions = await checkAdmission(context, [
-    { config: change.config, purpose: 'change', stored: change.before },
-  ]);
-  const [admission] = admissions;
-  await requireNearState(context, admission);
-  const changes = await withRollouts(context, [{ ...change, staged: admission?.staged }], {
-    readsVault: true,
-  });
-  for (const line of changes.flatMap(formatChange)) context.output.progress(line);
-  await requireYes(context, options.yes, 'Write this?');
-  if (!(await requireSilentKeys(context, admissions))) {
-    throw new BatonError(
-      'InputInvalid',
-      `giving ${validator} its earlier key needs your statement that no other copy of it can sign`,
-      { fix: 'Change the file back, then: baton apply validators.yaml --attest STATEMENT' },
-    );
-  }
-  const floor = admission?.mustBeSilent
-    ? (await readStartingWatermark(context, admission)).floor
-    : undefined;
-  await writeChange(context, { ...change, storedHash: hash }, admission, { floor, isSilent: true });
-  const { executions: _, ...finished } = await finishChanges(context, changes, options);
+  const file = 'validators.yaml';
+  const earlier = { ...options, config: checkValidator(before, registry), only: validator };
+  const { id: plan, changes } = await diffFile(context, file, earlier);
+  if (changes[0]?.storedHash !== hash) throw changedMeanwhile(validator);
+  const result = await apply(context, file, { ...earlier, plan });
+  if (!result.json.applied) throw notConfirmed();
   return {
-    ...finished,
+    ...result,
     lines: [
       `${validator} has its earlier configuration again.`,
       '  Change validators.yaml back too, or the next apply repeats the change.',
-      ...finished.lines,
+      ...result.lines,
     ],
     json: { validator, undone: 'apply' },
   };

@@ -1,4 +1,4 @@
-import { hasKeySet, withoutKeys } from '../../../core/admission/keys.ts';
+import { withoutKeys } from '../../../core/admission/keys.ts';
 import type { KeyIndex } from '../../../core/admission/owners.ts';
 import {
   areSameKeys,
@@ -10,7 +10,6 @@ import {
   type KeyPlan,
 } from '../../../core/admission/plan.ts';
 import { requireSafeTable } from '../../../core/admission/table.ts';
-import { isReleaseOf } from '../../../adapters/aws/stores/term-keys.ts';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -23,11 +22,19 @@ import type { Context } from '../context.ts';
 import { requireSilence } from './silence.ts';
 import { HeldClaims } from './claims.ts';
 import { requireNoKeyOnNodes, requireRemovable } from './handed-over.ts';
-import { isRemovalUnfinished, requireBatchSupport } from './key-set.ts';
+import { requireBatchSupport } from './key-set.ts';
 import { listBoxedKeys, listKeys } from '../seal/chain-keys.ts';
-import { explainsSignatures } from './own-signer.ts';
+import { exemptHeldKeys } from './held-keys.ts';
 import { indexKeys, readClaims, requireNoOtherOwner } from './owners.ts';
-import { installKey, isMatch, selectKey, warnUnused, type SelectedKey } from './select-key.ts';
+import {
+  installKey,
+  isChangeUnfinished,
+  isMatch,
+  keepDisplacedBoxes,
+  selectKey,
+  warnUnused,
+  type SelectedKey,
+} from './select-key.ts';
 
 /**
  * The admission check. Every command that can lead a key to a node, revive a lease or take a key out
@@ -76,13 +83,6 @@ const warnIfInUse = async (
   }
 };
 
-/** A removal is undone before the holder's next term, so the holder never gave up those keys. */
-const isStillHeld = async (context: Context, { config, vault }: AdmissionPlan): Promise<boolean> =>
-  hasKeySet(config) &&
-  vault !== undefined &&
-  isReleaseOf((await context.lease.read(config.id))?.sealed, vault) &&
-  explainsSignatures(context, config);
-
 /** @returns null if the change concerns no key. */
 const planChange = async (
   context: Context,
@@ -97,7 +97,7 @@ const planChange = async (
   );
   const isPending =
     (await vaults.readStaged(config.id)) !== undefined ||
-    (await isRemovalUnfinished(context, stored));
+    (await isChangeUnfinished(context, stored));
   if (change === 'none' && !isPending) return null;
   const sealed = await vaults.read(config.id);
   const selected =
@@ -114,8 +114,13 @@ const planChange = async (
     staged !== undefined &&
     areSameKeys(before, keys) &&
     (await isKeyRotated(context, config, sealed, staged));
-  const plan = { ...selected, ...planChangedKeys(config, { before, keys, reclaim, isRotated }) };
-  if (plan.mustBeSilent && (await isStillHeld(context, plan))) plan.mustBeSilent = null;
+  const changed = planChangedKeys(config, { before, keys, reclaim, isRotated });
+  // A box that returns may bring unlisted keys along.
+  const boxed = withoutKeys(listBoxedKeys(config, staged), [
+    ...before,
+    ...listBoxedKeys(config, sealed),
+  ]);
+  const plan = await exemptHeldKeys(context, { ...selected, ...withBoxedKeys(changed, boxed) });
   const isUnrelatedEdit = change === 'none' && hashJson(config) !== hashJson(stored);
   return isUnrelatedEdit && (await warnIfInUse(context, await readIndex(), plan)) ? null : plan;
 };
@@ -264,6 +269,7 @@ export const withClaims = async <T>(
     const votes = signedBefore.flatMap((watermark) => toRecordedVotes(null, watermark));
     await context.records.votes.append(config.id, votes);
     await prepare?.(signedBefore);
+    await keepDisplacedBoxes(context, config, admission);
     isCommitting = true;
     result = await commit();
   } catch (error) {

@@ -1,31 +1,25 @@
 import {
+  hashBoxes,
   joinBatches,
   listAddedBatches,
+  listBatches,
   listHeldKeys,
 } from '../../../adapters/aws/stores/vault-batches.ts';
-import { listBoxes, type Batch, type Vault } from '../../../adapters/aws/stores/vault.ts';
+import type { Batch, Vault } from '../../../adapters/aws/stores/vault.ts';
 import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
-import { formatMergeCommand, hasKeySet } from '../../../core/admission/keys.ts';
+import { formatMergeCommand } from '../../../core/admission/keys.ts';
+import { maxOfKind } from '../../../core/admission/watermark.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { followsIdentity } from '../../../core/guard/builds.ts';
 import type { Context } from '../context.ts';
 import { isStackOlder } from '../plan/monitored-changes.ts';
-import { readBatches } from '../seal/add-keys.ts';
+import { readBatches, requireRoom } from '../seal/add-keys.ts';
 import { formatFirstFew } from '../seal/read-key.ts';
-import { isKeySetStale, listPublicKeys } from '../seal/chain-keys.ts';
+import { listPublicKeys } from '../seal/chain-keys.ts';
+import { restoreBatches, selectUnused, splitVault } from './unused-keys.ts';
 
 /** Fits a sealed set of keys to an edited configuration, without opening a box. */
-
-/** A removal stages nothing, so only the vault shows that its `apply` was interrupted. */
-export const isRemovalUnfinished = async (
-  context: Context,
-  stored: ValidatorConfig,
-): Promise<boolean> => {
-  const sealed = hasKeySet(stored) ? await context.records.readVault(stored.id) : undefined;
-  if (!sealed || !isKeySetStale(stored, sealed)) return false;
-  return (await readBatches(context, stored, sealed)) !== null;
-};
 
 export interface DerivedKey {
   readonly vault: Vault;
@@ -33,6 +27,8 @@ export interface DerivedKey {
   readonly base: Vault;
   /** The staged addition that it makes obsolete. */
   readonly consumed: Vault | undefined;
+  /** The public keys that join without having just been sealed. */
+  readonly returning: readonly string[];
 }
 
 interface StoredKeys {
@@ -73,20 +69,22 @@ export const deriveKeySet = async (
   const staged = listAddedBatches(sealed, addition);
   const added = selectListed(context, config, staged);
   const isOutdated = addition !== undefined && staged.length === 0;
-  // An interrupted `apply` may have installed it already.
-  if (isOutdated && listBoxes(addition).at(-1)?.box !== existing.at(-1)?.box) {
-    context.output.progress(
-      `! ${id}: the staged keys are left out, because the sealed keys have changed since. Seal them again with --add.`,
-    );
-  }
-  const current = listPublicKeys(config);
-  const publicKey = hashKeySet(current);
-  const consumed = isOutdated || added.length > 0 ? addition : undefined;
-  if (publicKey === sealed.publicKey && !consumed) return null;
+  const listed = listPublicKeys(config);
+  const publicKey = hashKeySet(listed);
+  if (publicKey === sealed.publicKey && !isOutdated && added.length === 0) return null;
 
-  const batches = [...existing, ...added];
-  const held = new Set(listHeldKeys(batches));
-  const missing = current.filter((key) => !held.has(key));
+  const listMissing = (batches: readonly Batch[]): string[] => {
+    const held = new Set(listHeldKeys(batches));
+    return listed.filter((key) => !held.has(key));
+  };
+  const absent = listMissing([...existing, ...added]);
+  const unused = [
+    ...(absent.length > 0 ? await context.records.unusedBoxes.list(id) : []),
+    ...(isOutdated ? splitVault(addition, listBatches(addition)) : []),
+  ];
+  const restored = selectUnused(unused, { listed, missing: absent });
+  const batches = restoreBatches([...existing, ...added], restored, listed);
+  const missing = listMissing(batches);
   if (missing.length > 0) {
     throw new BatonError(
       'KeyInvalid',
@@ -97,9 +95,25 @@ export const deriveKeySet = async (
       },
     );
   }
-  const { watermark, imported } = addition && added.length > 0 ? addition : sealed;
-  const vault = { ...joinBatches(batches, current), publicKey, watermark, imported };
-  return { vault, base: sealed, consumed };
+  requireRoom(id, batches, 'chain');
+  const states = [
+    addition && added.length > 0 ? addition : sealed,
+    ...restored.map((box) => box.sealed),
+  ];
+  const watermark =
+    maxOfKind(
+      'eip3076',
+      states.map((state) => state.watermark),
+    ) ?? undefined;
+  const imported = states.find((state) => state.imported)?.imported;
+  const vault = { ...joinBatches(batches, listed), publicKey, watermark, imported };
+  const removed = new Set([...(sealed.batches?.removed ?? []), ...absent]);
+  return {
+    vault,
+    base: sealed,
+    consumed: isOutdated || hashBoxes(vault) !== addition?.addsTo ? addition : undefined,
+    returning: listMissing(added).filter((key) => removed.has(key)),
+  };
 };
 
 /** @throws BatonError ConfigInvalid if the stack or a guard could not open a vault with `batches`. */

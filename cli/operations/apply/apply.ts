@@ -33,6 +33,7 @@ import { readStartingWatermarks, writePlan } from './write-plan.ts';
 import type { applyJson } from './json.ts';
 import { finishChanges } from './finish.ts';
 import { reviewGuardFiles } from '../nodes/review-files.ts';
+import { requireReturnStatement } from './returning.ts';
 import { readStatement, requireStatement } from './statement.ts';
 
 export interface ApplyOptions extends DiffOptions {
@@ -211,8 +212,9 @@ export const apply = async (
       fix: 'Apply that change first, without --wait.',
     });
   }
+  const statement = (await requireReturnStatement(context, admissions, options)) ?? attest;
   const silence = await (handOver?.waitForSilence() ??
-    confirmSilence(context, admissions, { ...options, attest }));
+    confirmSilence(context, admissions, { ...options, attest: statement }));
   if (silence === 'declined') return refused;
   // The operator may have taken an hour, and the old signer may have signed until a moment ago.
   const watermarks = await readStartingWatermarks(context, newKeys);

@@ -6,6 +6,8 @@ import { listDifferentIdentity } from '../../../core/guard/settings-digest.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { isMidMove } from '../../../core/safety/resumption.ts';
 import { formatNext } from '../../../core/format.ts';
+import { adviseUndo, describeKeyChange } from '../../../core/view/key-change.ts';
+import { readPendingKeyChange } from '../../../functions/queries/key-change.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { Context } from '../context.ts';
@@ -87,7 +89,11 @@ const leaveToOperator = ({ id, custody }: ValidatorConfig, condition: string): R
   hasFailed: false,
 });
 
-const deliverKeys = async (context: Context, rollout: Rollout, yes: boolean): Promise<Renewal> => {
+const deliverKeys = async (
+  context: Context,
+  rollout: Rollout,
+  { yes, keys }: Pick<Change, 'keys'> & { readonly yes: boolean },
+): Promise<Renewal> => {
   const { config } = rollout;
   const outdated = rollout.nodes.filter(({ hasOldKeys }) => hasOldKeys);
   if (outdated.length === 0) return nothingLeft;
@@ -100,7 +106,12 @@ const deliverKeys = async (context: Context, rollout: Rollout, yes: boolean): Pr
     return leaveToOperator(config, 'When the chain expects the new key');
   }
   if (config.custody === 'gate') return renewMembers(context, rollout);
-  return renewTerm(context, config.id, { reason: 'The keys have changed.', wait: !yes });
+  // After a denial, the holder is more than this change behind.
+  const change = (await readPendingKeyChange(context, config)) ?? keys;
+  const reason = change ? describeKeyChange(change) : 'The sealed key has been replaced.';
+  const renewal = await renewTerm(context, config.id, { reason, wait: !yes });
+  if (!change || !renewal.hasFailed) return renewal;
+  return { ...renewal, lines: [...renewal.lines, adviseUndo(config.id)] };
 };
 
 /** That move may have read the vault before the change. */
@@ -122,7 +133,7 @@ export const finishChanges = async (
   { yes = false }: { readonly yes?: boolean | undefined },
 ): Promise<Pick<CommandResult, 'lines' | 'exitCode'> & { executions: string[] }> => {
   const lines: string[] = [];
-  const rollouts: Rollout[] = [];
+  const rollouts = new Map<Change, Rollout>();
   // No validator's chain id waits for the approval of another's term.
   for (const change of changes.filter(({ kind }) => kind !== 'enrol')) {
     const { config, staged, kind, rollout: planned } = change;
@@ -137,12 +148,12 @@ export const finishChanges = async (
     });
     await publish(context, rollout);
     await wakeGuards(context, rollout);
-    rollouts.push(rollout);
+    rollouts.set(change, rollout);
     lines.push(...(await describeRunningMove(context, change)));
   }
   const renewals: Renewal[] = [];
-  for (const rollout of rollouts) {
-    const renewal = await deliverKeys(context, rollout, yes);
+  for (const [{ keys }, rollout] of rollouts) {
+    const renewal = await deliverKeys(context, rollout, { yes, keys });
     lines.push(...renewal.lines, ...(renewal.next ? [formatNext(renewal.next)] : []));
     renewals.push(renewal);
   }

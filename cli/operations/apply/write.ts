@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getDutyNumbering } from '../../../chains/registries/chains.ts';
+import { hasKeySet } from '../../../core/admission/keys.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
@@ -23,7 +24,7 @@ import type { Change } from '../plan/changes.ts';
 import { checkFarWatermark, checkLowWatermark } from '../plan/watermarks.ts';
 import { requireNoPendingOrder } from '../../../functions/queries/power-orders.ts';
 
-/** The writes of `apply` and `undo`. A key reaches a lease or an arbiter only with an admission. */
+/** The writes of `apply`. A key reaches a lease or an arbiter only with an admission. */
 
 const firstTerm = 1 as Term;
 
@@ -260,6 +261,6 @@ export const writeChange = async (
       raiseStartingWatermark(context, admission, { signedBefore, floor, isSilent }),
     commit,
   });
-  if (admission.derived) return `${id}: its set of keys is changed`;
+  if (admission.derived && hasKeySet(change.config)) return `${id}: its set of keys is changed`;
   return `${id}: ${admission.staged ? 'the sealed key is replaced' : 'configuration changed'}`;
 };

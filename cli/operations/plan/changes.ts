@@ -22,6 +22,12 @@ import { parseValidatorsText } from '../../io/validators-text.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { formatRollout, isUnfinished, readRollout, type Rollout } from './rollout.ts';
 import { hasKeySet } from '../../../core/admission/keys.ts';
+import {
+  describeKeyChange,
+  mayAffectDuties,
+  type KeyChange,
+} from '../../../core/view/key-change.ts';
+import { readKeyChange, readPendingKeyChange } from '../../../functions/queries/key-change.ts';
 
 /**
  * Compares validators.yaml with what is stored, for `baton plan` and `baton apply`. Writes nothing.
@@ -42,6 +48,8 @@ export interface Change {
   readonly isUnwatched?: boolean;
   /** What it takes until the guards follow. Set by `withRollouts`. */
   readonly rollout?: Rollout;
+  /** The keys that come and go. Set by `withRollouts`. */
+  readonly keys?: KeyChange | undefined;
   /** The timing arithmetic, as text. */
   readonly timing: string;
 }
@@ -270,6 +278,27 @@ export const diffText = async (
 
 const maxConcurrentValidators = 10;
 
+const keyPath = /^chain\.(publicKeys?|identity)\b/;
+
+const findLastKeyField = (fields: Change['fields']): FieldChange | undefined =>
+  withoutShiftedKeys(fields).findLast(({ path }) => keyPath.test(path));
+
+/** The change is that of the file, or else one that is stored and has not reached the holder. */
+const withKeyChange = async (context: Context, change: Change): Promise<Change> => {
+  const { config, before = config, rollout } = change;
+  const last = findLastKeyField(change.fields);
+  if (!last && !rollout?.nodes.some(({ hasOldKeys }) => hasOldKeys)) return change;
+  const keys = last
+    ? await readKeyChange(context, config, before.chain)
+    : await readPendingKeyChange(context, config);
+  if (!keys) return change;
+  const consequence = { message: describeKeyChange(keys), risky: mayAffectDuties(keys) };
+  const fields = change.fields.map((field) =>
+    field.path === last?.path ? { ...field, consequence } : field,
+  );
+  return { ...change, keys, fields };
+};
+
 /** A change that the guards have not yet received counts as one, even if it is stored. */
 export const withRollouts = (
   context: Context,
@@ -284,10 +313,12 @@ export const withRollouts = (
       vault,
       isReplacement: staged !== undefined,
     });
-    return { ...change, rollout, kind: isUnfinished(rollout) ? 'change' : kind };
+    return withKeyChange(context, {
+      ...change,
+      rollout,
+      kind: isUnfinished(rollout) ? 'change' : kind,
+    });
   });
-
-const identityPath = /^chain\.(chainId|publicKeys?|identity)\b/;
 
 const headings: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>> = {
   enrol: ({ id, holder, custody }) =>
@@ -307,6 +338,7 @@ export const formatChange = ({
   staged,
   isUnwatched,
   rollout,
+  keys,
 }: Change): string[] => [
   headings[kind](config),
   ...(isUnwatched
@@ -321,10 +353,11 @@ export const formatChange = ({
       ? []
       : [`      ${field.consequence.risky ? '! ' : ''}${field.consequence.message}`]),
   ]),
+  ...(keys && !findLastKeyField(fields) ? [`  ~ ${describeKeyChange(keys)}`] : []),
   ...(rollout
     ? formatRollout(
         rollout,
-        fields.some(({ path }) => identityPath.test(path)),
+        fields.some(({ path }) => path === 'chain.chainId' || keyPath.test(path)),
       )
     : []),
   ...(kind === 'unchanged' ? [] : [`  timing: ${timing}`]),

@@ -205,7 +205,9 @@ export const withWatermarkWarning = (change: Change, far: FarWatermark | null): 
     ({ path }) => chainIdentityField.test(path) || path.startsWith('chain.'),
   );
   if (far === null || fieldIndex === -1) return change;
-  const consequence = { risky: true, message: `${far.sentence} ${far.fix}` };
+  const keys = change.keys && change.fields[fieldIndex]?.consequence?.message;
+  const message = [keys, far.sentence, far.fix].filter(Boolean).join(' ');
+  const consequence = { risky: true, message };
   return {
     ...change,
     fields: change.fields.map((field, index) =>

@@ -91,6 +91,20 @@ export const checkListed = (
   warn(`${message}. ${fix}`);
 };
 
+/** @throws BatonError KeyTooLarge. */
+export const requireRoom = (
+  validator: ValidatorId,
+  batches: readonly Batch[],
+  field: string,
+): void => {
+  if (fitsInVault(batches)) return;
+  throw new BatonError(
+    'KeyTooLarge',
+    `${validator} would have ${listHeldKeys(batches).length} sealed keys in ${batches.length} batches, which is more than the table can store; nothing was sealed`,
+    { field, fix: `Merge the batches first: ${formatMergeCommand(validator)}` },
+  );
+};
+
 /** @returns the vault to stage. @throws BatonError KeyTooLarge. */
 export const addBatch = (base: AdditionBase, batch: Batch): Vault => {
   const { validator, sealed, waiting } = base;
@@ -98,13 +112,7 @@ export const addBatch = (base: AdditionBase, batch: Batch): Vault => {
     publicKeys.every((key) => batch.publicKeys.includes(key));
   const added = [...waiting.filter((earlier) => !isSuperseded(earlier)), batch];
   const batches = [...base.batches, ...added];
-  if (!fitsInVault(batches)) {
-    throw new BatonError(
-      'KeyTooLarge',
-      `${validator} would have ${listHeldKeys(batches).length} sealed keys in ${batches.length} batches, which is more than the table can store; nothing was sealed`,
-      { field: '--add', fix: `Merge the batches first: ${formatMergeCommand(validator)}` },
-    );
-  }
+  requireRoom(validator, batches, '--add');
   const current = [...new Set([...base.current, ...listHeldKeys(added)])];
   return {
     ...joinBatches(batches, current),

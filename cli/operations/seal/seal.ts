@@ -13,6 +13,7 @@ import { checkFarWatermark, requireAccepted } from '../plan/watermarks.ts';
 import type { SshHost } from '../ssh/host.ts';
 import { withRemoteFiles } from '../ssh/remote-files.ts';
 import { addBatch, checkListed, readAdditionBase } from './add-keys.ts';
+import { listErasable, warnErased } from './merge.ts';
 import type { KeyIdentity } from './compare-key.ts';
 import { formatFirstFew, readKey, type KeyToSeal } from './read-key.ts';
 import { createRecoveryWriter, nameBatchCopy } from './recovery-copy.ts';
@@ -278,8 +279,15 @@ const sealWhole = async (
   if (earlier !== undefined && earlier !== key.publicKey) {
     warn(`This replaces a different key, ${earlier}. Keep your own copy of that key.`);
   }
+  // Listed first, so that a box that another command takes out of use meanwhile stays.
+  const unused = isStaged ? [] : await listErasable(context, target);
   isStaged ||= !(await writeDirectly(context, validator, target, record));
-  if (isStaged) await context.records.vaults.stage(validator, record);
+  if (isStaged) {
+    await context.records.vaults.stage(validator, record);
+  } else {
+    await context.records.unusedBoxes.erase(validator, unused);
+    warnErased(target, key, unused, warn);
+  }
   if (!target.isLive) {
     await context.records.monitored
       .writeSealNote(validator, context.clock.epochMs())

@@ -1,5 +1,7 @@
 import { DeleteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import { Vaults } from '../../../adapters/aws/stores/vault.ts';
+import { BatonError } from '../../../core/errors.ts';
 import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { KeyClaims } from '../../../adapters/aws/stores/key-claims.ts';
@@ -392,16 +394,45 @@ describe('a key change', () => {
     expect((await records().readVault(hub))?.publicKey).toBe(hubKey.publicKey);
   });
 
-  test('is undone only with the earlier key, and only while that is silent', async () => {
+  test('is undone without a statement while the holder still signs with the earlier key', async () => {
     await enrolled();
+    await runGuard();
     await changeKey();
-    expect(await run('undo', 'hub-1', '--yes')).toBe('KeyInvalid');
-    await sealKey('hub-1', hubKey, fileFor('hub-1'));
-    expect(await run('undo', 'hub-1', '--yes')).toBe('HolderSigns');
-    chainSignedBy(newKey);
-    expect(await run('undo', 'hub-1', '--yes')).toBe('ok');
+    expect(await run('undo', 'hub-1', '--yes'), text).toBe('ok');
     expect(await storedKeys()).toEqual(unchanged);
   });
+
+  const naming = ['--attest', `No other machine has ever had ${hubKey.publicKey}`];
+
+  test('is finished by the next apply if its undo was interrupted', async () => {
+    await enrolled();
+    await changeKey();
+    await switchOver();
+    chainSignedBy(newKey);
+    const lost = new BatonError('LeaseUnreachable', 'lost', { fix: 'again' });
+    vi.spyOn(Vaults.prototype, 'replace').mockRejectedValueOnce(lost);
+    expect(await run('undo', 'hub-1', '--yes', ...naming)).toBe('LeaseUnreachable');
+    expect(await run('apply', fileFor('hub-1'), '--yes', ...naming), text).toBe('ok');
+    expect(await storedKeys()).toEqual(unchanged);
+  });
+
+  test.each([
+    ['a new seal', () => sealKey('hub-1', hubKey, fileFor('hub-1')), []],
+    ['a statement', async () => undefined, naming],
+  ])(
+    'is undone later with %s, and only while the earlier key is silent',
+    async (_, prepare, options) => {
+      await enrolled();
+      await changeKey();
+      await switchOver();
+      expect(await run('undo', 'hub-1', '--yes')).toBe('InputInvalid');
+      await prepare();
+      expect(await run('undo', 'hub-1', '--yes', ...options)).toBe('HolderSigns');
+      chainSignedBy(newKey);
+      expect(await run('undo', 'hub-1', '--yes', ...options)).toBe('ok');
+      expect(await storedKeys()).toEqual(unchanged);
+    },
+  );
 });
 
 describe('the undo of a retirement', () => {

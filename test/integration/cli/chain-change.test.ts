@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { undo } from '../../../cli/commands/undo/undo.ts';
+import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import type { Context } from '../../../cli/operations/context.ts';
 import { diffValidator } from '../../../cli/operations/plan/changes.ts';
 import { findFarWatermark, requireAccepted } from '../../../cli/operations/plan/watermarks.ts';
@@ -52,7 +54,7 @@ describe.each(['release', 'gate'])('with custody %s', (custody) => {
       });
     }
     if (world.hasHealth) await records().health.write(hub, buildSampleHealth(before, 0));
-    const plain = createTestContext({} as Context['output']);
+    const plain = createTestContext(createSilentOutput(() => undefined));
     const getHead: Context['chains']['getHead'] = async ({ chain, vantages }) => {
       const head = chain['chainId'] === 'hub-2' ? world.next : world.old;
       return head !== undefined && vantages.at(-1)?.name === before.vantages[0]?.name
@@ -67,7 +69,7 @@ describe.each(['release', 'gate'])('with custody %s', (custody) => {
     const far = await findFarWatermark(context, change);
     const accept = async (accepted?: string) =>
       far && requireAccepted(context, far, { accepted, mayPrompt: false });
-    return { far, accept };
+    return { far, accept, context, earlier: change.config, before };
   };
 
   test.each<[string, World, string]>([
@@ -85,6 +87,17 @@ describe.each(['release', 'gate'])('with custody %s', (custody) => {
     await expect(accept('5000')).rejects.toMatchObject(refusal);
     await accept(String(far?.height));
     await accept('102');
+  });
+
+  test('undo restores an earlier chain id only as apply would', async () => {
+    const { context, earlier, before } = await plan({ old: 300, advances: true });
+    await records().past.savePrevious(earlier, before);
+    await expect(undo(context, hub, { yes: true })).rejects.toMatchObject({
+      field: '--accept-floor',
+    });
+    expect((await records().readConfig(hub))?.config).toEqual(before);
+    await undo(context, hub, { yes: true, acceptFloor: '300' });
+    expect((await records().readConfig(hub))?.config).toEqual(earlier);
   });
 
   test.each<[string, World, boolean]>([

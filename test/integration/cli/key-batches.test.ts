@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { getVaultId, isReleaseOf } from '../../../adapters/aws/stores/term-keys.ts';
+import { UnusedBoxes } from '../../../adapters/aws/stores/unused-boxes.ts';
 import { listBoxes, Vaults, type Vault } from '../../../adapters/aws/stores/vault.ts';
 import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import { HeldClaims } from '../../../cli/operations/admission/claims.ts';
@@ -10,9 +11,12 @@ import { checkRecoveryCopy } from '../../../cli/operations/hand-over/check-recov
 import { BatonError } from '../../../core/errors.ts';
 import { appendProtocols } from '../../../core/guard/builds.ts';
 import { digestSettings } from '../../../core/guard/settings-digest.ts';
+import { nameSealedKeys } from '../../../functions/queries/admitted-config.ts';
+import { requireConfig } from '../../../functions/queries/validator.ts';
 import { readLease, run, runGuard } from '../../support/cli/admission-harness.ts';
 import {
   batonTable,
+  batonText,
   errorText,
   expectError,
   file,
@@ -37,12 +41,16 @@ import {
   writeKeystores,
 } from '../../support/cli/key-set-harness.ts';
 import { amber, birch, makeConfig, makeReport } from '../../support/core.ts';
+import { linesWith } from '../../support/cli/messages.ts';
 
 useCli({ inMemory: true });
 useBeacon();
 
 const apply = (...args: Parameters<typeof fileForSet>) =>
   run('apply', fileForSet(...args), '--yes', '--attest', statement);
+/** With the statement that a returning key needs. */
+const bringBack = (key: number, ...command: string[]) =>
+  run(...command, '--yes', '--attest', `${publicKeyOf(key)} was removed by mistake.`);
 const seal = async (keys: number[], ...options: string[]) =>
   run('seal', hub, ...(await writeKeystores(keys)), ...options);
 const add = (keys: number[], ...options: string[]) => seal(keys, '--add', ...options);
@@ -77,14 +85,21 @@ const expectVault = async (boxes: number[][], removed: number[] = []) => {
 const renewTerm = async () => {
   const lease = await readLease();
   const term = Number(lease?.term) + 1;
-  const sealed = { ...lease?.sealed, term, box: getVaultId(await readVault()) };
+  const vault = await readVault();
+  const { config } = await requireConfig({ records: records() }, hub);
+  const sealed = { ...lease?.sealed, term, box: getVaultId(vault) };
+  const keys = await nameSealedKeys({ records: records() }, config, vault);
+  await records().writeTermKeys(
+    { validator: hub, node: amber },
+    { term, id: sealed.box, box: vault.box, further: [], keys },
+  );
   await putItem(
     batonTable(),
     itemKeys.lease(hub),
     { ...lease, term, releasedTerm: term, sealed },
     null,
   );
-  await runGuard();
+  await runGuard(hub, null, newBuild);
 };
 
 describe.each([{ custody: 'release' }, { custody: 'gate' }])('under custody $custody', (fields) => {
@@ -102,16 +117,50 @@ describe.each([{ custody: 'release' }, { custody: 'gate' }])('under custody $cus
     await expectVault([[1, 2]]);
   });
 
-  test('a removal drops only empty boxes, and a key that is still in one can return', async () => {
+  test.each([
+    ['its box is still in use', [1, 3], 2],
+    ['the last box', [1, 2], 3],
+    ['the first box', [3], 1],
+  ])('a key returns only with a statement about it: %s', async (_, remaining, key) => {
     await enrol(fields);
     await add([3]);
-    await apply([1, 3], fields);
-    await expectVault([[1, 2], [3]], [2]);
     await apply([1, 2, 3], fields);
+    const whole = await readVault();
+    for (const command of ['apply', 'undo']) {
+      expect(await run('apply', fileForSet(remaining, fields), '--yes')).toBe('ok');
+      if (fields.custody === 'release') await renewTerm();
+      const reduced = await readVault();
+      const target = command === 'apply' ? fileForSet([1, 2, 3], fields) : hub;
+      for (const standing of [[], ['--attest', statement]]) {
+        await run(command, target, '--yes', ...standing);
+        expectError({ field: '--attest' });
+      }
+      expect(await readVault()).toEqual(reduced);
+      expect(await bringBack(key, command, target), text).toBe('ok');
+      expect(await readVault()).toEqual(whole);
+    }
+  });
+
+  test('a replaced set comes back whole', async () => {
+    await enrol(fields);
+    await add([3]);
+    await apply([1, 2, 3], fields);
+    await seal([1, 4], '--replace');
+    await apply([1, 4], fields);
+    expect(await bringBack(3, 'undo', hub), text).toBe('ok');
     await expectVault([[1, 2], [3]]);
-    await apply([3], fields);
-    await expectVault([[3]]);
-    expect(await run('undo', hub, '--yes')).toBe('KeyInvalid');
+    expect(await bringBack(4, 'undo', hub), text).toBe('ok');
+    await expectVault([[1, 4]]);
+  });
+
+  test('only a merge erases a batch', async () => {
+    await enrol(fields);
+    await add([3]);
+    await apply([1, 2, 3], fields);
+    await apply([1, 2], fields);
+    await seal([1, 2], '--replace');
+    expect(text).toContain(publicKeyOf(3).slice(0, 10));
+    expect(await bringBack(3, 'undo', hub)).toBe('KeyInvalid');
     expect(errorText()).toMatchSnapshot();
   });
 
@@ -136,9 +185,10 @@ describe.each([{ custody: 'release' }, { custody: 'gate' }])('under custody $cus
 
 describe.each([
   ['the claims', () => vi.spyOn(HeldClaims.prototype, 'markDropped')],
+  ['the unused boxes', () => vi.spyOn(UnusedBoxes.prototype, 'add')],
   ['the vault', () => vi.spyOn(Vaults.prototype, 'replace')],
   ['the staged keys', () => vi.spyOn(Vaults.prototype, 'discard')],
-])('an apply that fails to write %s', (_, spyOnWrite) => {
+])('an apply that fails to write %s', (item, spyOnWrite) => {
   const interrupt = async (keys: number[]) => {
     const spy = spyOnWrite().mockRejectedValue(
       new BatonError('LeaseUnreachable', 'lost', { fix: 'again' }),
@@ -165,8 +215,11 @@ describe.each([
     await enrol();
     await add([3]);
     await interrupt([1, 2, 3]);
-    expect(await run('undo', hub, '--yes')).toBe('ok');
+    const isWritten = item !== 'the unused boxes';
+    expect(await run('undo', hub, '--yes')).toBe(isWritten ? 'ok' : 'NothingToUndo');
     await expectVault([[1, 2]]);
+    expect(await bringBack(3, 'apply', fileForSet([1, 2, 3])), text).toBe('ok');
+    await expectVault([[1, 2], [3]]);
   });
 });
 
@@ -192,14 +245,8 @@ test('a removal is undone only if the key is silent', async () => {
   await expectVault([[1, 2]]);
 });
 
-test.each([
-  ['still has it', false, 'ok'],
-  ['has begun a term without it', true, 'HolderSigns'],
-])('undo for a removed key that signs, if the holder %s', async (_, isRenewed, expected) => {
-  await enrol();
-  await apply([1]);
-  if (isRenewed) await renewTerm();
-  vote(2);
+/** The holder's guard responds, and has recorded the votes that the chain shows. */
+const runSigningHolder = async () => {
   let sequence = 100;
   const onSleep = async () => {
     sequence += 1;
@@ -209,7 +256,70 @@ test.each([
   };
   await onSleep();
   set({ onSleep });
-  expect(await run('undo', hub, '--yes'), text).toBe(expected);
+};
+
+test.each([
+  ['still has it', false, 'ok'],
+  ['has begun a term without it', true, 'HolderSigns'],
+])('undo for a removed key that signs, if the holder %s', async (_, isRenewed, expected) => {
+  await enrol();
+  await apply([1]);
+  if (isRenewed) await renewTerm();
+  vote(2);
+  await runSigningHolder();
+  expect(await bringBack(2, 'undo', hub), text).toBe(expected);
+});
+
+test.each([
+  ['undo', () => run('undo', hub, '--yes')],
+  ['the right file', () => run('apply', fileForSet([1, 2]), '--yes')],
+  ['sealing it again', () => add([2]).then(() => run('apply', fileForSet([1, 2]), '--yes'))],
+])('a batch that an outdated file lacks is restored by %s', async (_, restore) => {
+  await seal([1]);
+  await apply([1]);
+  await add([2]);
+  expect(await run('apply', fileForSet([1, 2]), '--yes')).toBe('ok');
+  await renewTerm();
+  vote(1);
+  vote(2);
+  await runSigningHolder();
+  expect(await run('apply', fileForSet([1]), '--yes')).toBe('ok');
+  expect(await restore(), text).toBe('ok');
+  await expectVault([[1], [2]]);
+  expect(isReleaseOf((await readLease())?.sealed, await readVault())).toBe(true);
+});
+
+test('the statement for a fresh deposit does not cover a removed key, but a new seal does', async () => {
+  await enrol();
+  await apply([1]);
+  await renewTerm();
+  await add([3]);
+  expect(await apply([1, 2, 3])).toBe('InputInvalid');
+  expect(errorText()).toMatchSnapshot();
+  await add([2]);
+  expect(await apply([1, 2, 3]), text).toBe('ok');
+});
+
+test('an unused box does not return with a key that another validator has enrolled', async () => {
+  await enrol();
+  await add([3]);
+  await apply([3]);
+  await renewTerm();
+  expect(await enrolOther(2)).toBe('ok');
+  expect(await bringBack(1, 'apply', fileForSet([1, 3]))).toBe('KeyInUse');
+});
+
+test.each([
+  ['an active key goes', [2], 1],
+  ['a fresh deposit comes', [3, 1, 2], 0],
+  ['both', [1, 3], 1],
+  ['the keys change their order', [2, 1], 0],
+])('the plan when %s', async (_, keys, risky) => {
+  await enrol();
+  await run('plan', fileForSet(keys));
+  expect(printedJson).toMatchObject({ risky });
+  await batonText('plan', fileForSet(keys));
+  expect(linesWith(text, /^~|0x/)).toMatchSnapshot();
 });
 
 test('no node gets a batch with a key that is unlisted or belongs to another validator', async () => {
@@ -223,16 +333,19 @@ test('no node gets a batch with a key that is unlisted or belongs to another val
   await expectVault([[1, 2], [3]]);
 });
 
-test('an addition to boxes that have changed since is not installed', async () => {
+test.each([
+  ['takes a box out', [1, 2]],
+  ['installs another one', [1, 2, 3, 5]],
+])('a staged batch and its state outlive an apply that %s', async (_, keys) => {
   await enrol();
   await add([3]);
   await apply([1, 2, 3]);
-  await add([4]);
-  await apply([1, 2]);
-  expect(await apply([1, 2, 3, 4])).toBe('KeyInvalid');
-  await add([4]);
-  await apply([1, 2, 4]);
-  await expectVault([[1, 2], [4]]);
+  await add([4], ...stateOf(4, [{ source_epoch: '28', target_epoch: '29' }]));
+  await add([5]);
+  await apply(keys);
+  expect(await bringBack(4, 'apply', fileForSet([1, 2, 3, 4, 5])), text).toBe('ok');
+  await expectVault([[1, 2], [3], [4], [5]]);
+  expect((await readLease())?.watermark).toMatchObject({ source: 28, target: 29 });
 });
 
 const startWatcher = async (owner: string) => {

@@ -80,6 +80,7 @@ export const chainSignedBy = (...keys: (typeof hubKey)[]): void => {
 export const runGuard = async (
   id: string = hub,
   watermark: Watermark | null = null,
+  build = makeReport().build,
 ): Promise<void> => {
   const validator = id as ValidatorId;
   const cycle = async (): Promise<void> => {
@@ -94,6 +95,7 @@ export const runGuard = async (
         sequence: (last?.sequence ?? 0) + 1,
         armedTerm: lease.releasedTerm,
         signing,
+        build,
         ...(signing ? {} : { relinquished: { term: lease.term, watermark } }),
       }),
     );

@@ -1,10 +1,11 @@
+import { shortenKey } from '../../../../core/format.ts';
 import { BatonError } from '../../../../core/errors.ts';
 import { toOneLine } from '../../../../core/safety/text.ts';
 import type { FoundValidator } from '../../../interface/monitor.ts';
 import type { Endpoint } from '../../../shared/rpc/round-cache.ts';
 import { beacon, fetchValidators, send } from '../../protocol/beacon.ts';
 import { maxKeys } from '../../config.ts';
-import { formatSome, shortenKey } from '../key-status.ts';
+import { formatSome } from '../key-status.ts';
 import { fetchSpec } from '../../protocol/spec.ts';
 
 /** Turns what an operator pastes into a set of keys. */

@@ -1,9 +1,10 @@
+import { shortenKey } from '../../../../core/format.ts';
 import type { Findings } from '../../../../core/health/checks.ts';
 import type { Condition, ValidatorStatus } from '../../../../core/health/reading.ts';
 import { readNumber } from '../../../shared/observe/health-memory.ts';
 import { dayMs } from '../../../../core/safety/time.ts';
 import type { Validator } from '../../protocol/beacon.ts';
-import { describeKeys, formatSome, hasExited, listSlashed, shortenKey } from '../key-status.ts';
+import { describeKeys, formatSome, hasExited, listSlashed } from '../key-status.ts';
 import { getEpochMs, type CheckContext, type SpecContext } from './check.ts';
 
 /**
