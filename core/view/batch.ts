@@ -7,6 +7,7 @@ import { truncateText } from '../failover/attempts.ts';
 import type { Batch } from '../failover/requests/batch.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
+import { appendStopLosses } from './stop-loss.ts';
 
 /** A list of moves as approvers read it. */
 
@@ -104,6 +105,7 @@ export const describeBatch = (
   options: {
     readonly powerCut?: string | undefined;
     readonly sharing?: string | undefined;
+    readonly losses?: string;
     readonly risk?: string;
     readonly validator?: ValidatorId;
   } = {},
@@ -114,7 +116,7 @@ export const describeBatch = (
   const parts = {
     cause: describeCause(batch),
     effect: describeEffect(batch),
-    powerCut: sharing === undefined ? powerCut : `${powerCut} ${sharing}`,
+    powerCut: appendStopLosses([powerCut, sharing].filter(Boolean).join(' '), options.losses),
     risk: truncateText(options.risk ?? '', maxDetailLength),
     approvers: batch.policies.length > 1 ? `${policies}.` : undefined,
   };

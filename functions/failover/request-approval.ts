@@ -42,6 +42,7 @@ import { electRequest, readPowerOffNotice, type PowerOffNotice } from './inciden
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { describeKeyRisk } from './request-keys.ts';
+import { readStopLosses, withStopLosses } from './request-losses.ts';
 import { findOutagePage } from './request-page.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
 
@@ -164,13 +165,18 @@ const buildRecord = async (
     listed?.batch.kind === 'lost-machine'
       ? await readPowerOffNotice(deps, { config, plan, batch: listed.batch }, signal)
       : undefined;
+  const request = { config, plan, purpose: input.purpose, batch: listed?.batch, wayBack };
+  const losses = await readStopLosses(deps, request, signal);
   const description = listed
     ? describeBatch(listed.batch, {
         validator: plan.validator,
         risk: keys,
+        losses,
         ...describeListedCut(config, plan, listed.batch, powerOff),
       })
-    : joinRequestText(describeRequest(config, input, { missed, keys, wayBack }));
+    : joinRequestText(
+        withStopLosses(describeRequest(config, input, { missed, keys, wayBack }), losses),
+      );
   const nowMs = deps.clock.epochMs();
   return {
     ...identity,

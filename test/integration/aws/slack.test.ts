@@ -197,7 +197,7 @@ test('one approver denies', async () => {
 });
 
 test('deceptive markup is shown as plain text', () => {
-  expect(getMessagesJson()).toContain('Its disk died. &lt;!channel&gt; *Approved by sam*');
+  expect(getMessagesJson()).toContain('Its disk died. &lt;!channel&gt; ∗Approved by sam∗');
 });
 
 describe('the gateway passes only a POST to the route, and the function accepts only what Slack signed', () => {
