@@ -89,7 +89,7 @@ export class NodeHealth {
         disconnectedMs > maxDisconnectedMs
           ? {
               code: 'SignerNotDialled',
-              message: `the node has not listened on its signer socket for ${Math.round(disconnectedMs / 1_000)} s. Check priv_validator_laddr in its config.toml.`,
+              message: `the node has not listened on its signer socket for ${Math.round(disconnectedMs / 1_000)} s. Check priv_validator_laddr in its config.toml, and restart the node after a change.`,
             }
           : null;
       return { synced: !sync.catching_up, height: sync.latest_block_height, distress };
