@@ -30,6 +30,10 @@ import { swarmOptions } from './faults/swarm.ts';
  *
  *     npm run sim -- --driver NAME [--seed N] [--seeds N] [--from N] [--event E] [--setup S]
  *
+ * The same, with an operator who brings old configurations and key files back:
+ *
+ *     npm run sim -- --driver NAME --old-files [--seed N] [--seeds N] [--from N]
+ *
  * Active-active runs:
  *
  *     npm run sim -- --gate [--seed N [--fault F]…] [--seeds N] [--from N] [--plant NAME]
@@ -58,6 +62,7 @@ const { values } = parseArgs({
     driver: { type: 'string' },
     event: { type: 'string' },
     setup: { type: 'string' },
+    'old-files': { type: 'boolean', default: false },
     gate: { type: 'boolean', default: false },
     operator: { type: 'boolean', default: false },
     machines: { type: 'boolean', default: false },
@@ -223,6 +228,7 @@ const runDriver = async (driver: string, seed: string | undefined): Promise<numb
   return runDrivers({
     ...values,
     driver,
+    hasOldFiles: values['old-files'],
     from: Number(seed ?? values.from),
     seeds: seed === undefined ? Number(values.seeds ?? defaultDriverSeeds) : 1,
     printLog: seed === undefined ? undefined : printLog,
@@ -235,8 +241,8 @@ const main = async (): Promise<void> => {
     (values.seeds === undefined && !values.singles && !values.pairs && !values.ci
       ? process.env['SEED']
       : undefined);
-  if (values.driver !== undefined) {
-    process.exitCode = await runDriver(values.driver, seed);
+  if (values.driver !== undefined || values['old-files']) {
+    process.exitCode = await runDriver(values.driver ?? 'all', seed);
     return;
   }
   if (values.gate) {

@@ -133,6 +133,8 @@ export class World {
   readonly ssm: SimSsm;
   readonly ec2: SimEc2;
   readonly kms: LocalKms;
+  /** What a node's role may write beside its report. Set it before any node boots. */
+  furtherNodeItems: readonly string[] = [];
   readonly iam = new SimIam();
   readonly stoppedSchedules = new Set<'Watch' | 'FenceTest' | 'Rehearsal'>();
   /** The vantages whose Watch runs on its schedule. */
@@ -362,6 +364,7 @@ export class World {
         .flatMap((node) => [
           itemKeys.node(id, node.id),
           itemKeys.rest(id, node.id),
+          ...this.furtherNodeItems.map((name) => `${itemKeys.node(id, node.id)}#${name}`),
           ...(config.custody === 'gate' ? [itemKeys.arbiter(id)] : []),
         ]),
     );

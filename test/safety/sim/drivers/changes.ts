@@ -22,16 +22,18 @@ import { settle } from './simulate.ts';
 const attest = 'These keys are fresh deposits, and no other client has them.';
 const retryMs = 20_000;
 
+class Interruption extends Error {}
+
 export class ChangingOperator {
   readonly environment: SimEnvironment;
   /** Of each `apply`, to be killed before one of its writes. */
   interruptChance = 0;
-  readonly #deployment: Deployment;
+  readonly deployment: Deployment;
   #changes = 0;
 
   constructor(deployment: Deployment) {
     const { world } = deployment;
-    this.#deployment = deployment;
+    this.deployment = deployment;
     this.environment = new SimEnvironment(deployment);
     // The checker compares each approval with the configuration of its time.
     world.writeListeners.push(({ pk, after }) => {
@@ -41,19 +43,19 @@ export class ChangingOperator {
   }
 
   get publicKeys(): string[] {
-    return (this.#deployment.file.validators[0]['chain'] as { publicKeys: string[] }).publicKeys;
+    return (this.deployment.file.validators[0]['chain'] as { publicKeys: string[] }).publicKeys;
   }
 
   async protect(): Promise<void> {
     const { environment } = this;
     await environment.watch();
     await environment.handOver();
-    if (this.#deployment.hasLease) assert(await settle(this.#deployment));
+    if (this.deployment.hasLease) assert(await settle(this.deployment));
     else for (const node of environment.nodes) await environment.setMember('add', node);
   }
 
-  #edit(section: string, fields: object): string {
-    const { file, world } = this.#deployment;
+  protected edit(section: string, fields: object): string {
+    const { file, world } = this.deployment;
     const [entry] = file.validators;
     entry[section] = { ...(entry[section] as object), ...fields };
     this.#changes += 1;
@@ -62,19 +64,19 @@ export class ChangingOperator {
   }
 
   upgradeGuards(): void {
-    for (const machine of this.#deployment.machines.filter(({ hasOldGuard }) => hasOldGuard)) {
+    for (const machine of this.deployment.machines.filter(({ hasOldGuard }) => hasOldGuard)) {
       machine.hasOldGuard = false;
       machine.restartGuard();
     }
   }
 
-  /** Repeats a command that fails, and upgrades the guards where it says so. */
-  #type<T>(command: (context: Context) => Promise<T>): Promise<T> {
-    const { world } = this.#deployment;
+  /** Upgrades the guards where the command says so. */
+  #typeOnce<T>(command: (context: Context) => Promise<T>): Promise<T> {
+    const { world } = this.deployment;
     const read = (text: string): void => {
       world.log(`> ${text.slice(0, 300)}`);
       if (!text.includes('baton upgrade')) return;
-      this.#deployment.after(world.random.between(0, 30_000), () => this.upgradeGuards());
+      this.deployment.after(world.random.between(0, 30_000), () => this.upgradeGuards());
     };
     const run = async (context: Context): Promise<T> => {
       world.scheduler.fileUsers += 1;
@@ -87,56 +89,79 @@ export class ChangingOperator {
         world.scheduler.fileUsers -= 1;
       }
     };
-    return this.environment.eventually(() => this.environment.type(jo, run), retryMs);
+    return this.environment.type(jo, run);
+  }
+
+  /** Repeats a command that fails. */
+  #type<T>(command: (context: Context) => Promise<T>): Promise<T> {
+    return this.environment.eventually(() => this.#typeOnce(command), retryMs);
+  }
+
+  /** @returns a refusal or an interruption as its error. */
+  tryOnce<T>(command: (context: Context) => Promise<T>): Promise<T | Error> {
+    return this.#typeOnce(command).catch((error: unknown) => {
+      if (error instanceof BatonError || error instanceof Interruption) return error;
+      throw error;
+    });
+  }
+
+  protected interrupt<T>(context: Context, command: () => Promise<T>): Promise<T> {
+    const { random } = this.deployment.world;
+    const killed = Promise.withResolvers<never>();
+    if (random.chance(this.interruptChance)) {
+      delayWrite(context, 1 + random.int(10), () => {
+        killed.reject(new Interruption('the command is interrupted'));
+        return new Promise(() => undefined);
+      });
+    }
+    return Promise.race([command(), killed.promise]);
   }
 
   apply(): ReturnType<typeof apply> {
-    const { world, folder } = this.#deployment;
-    return this.#type((context) => {
-      const killed = Promise.withResolvers<never>();
-      if (world.random.chance(this.interruptChance)) {
-        delayWrite(context, 1 + world.random.int(10), () => {
-          killed.reject(new Error('apply is interrupted'));
-          return new Promise(() => undefined);
-        });
-      }
-      const applying = apply(context, join(folder, 'validators.yaml'), { yes: true, attest });
-      return Promise.race([applying, killed.promise]);
-    });
+    const file = join(this.deployment.folder, 'validators.yaml');
+    return this.#type((context) =>
+      this.interrupt(context, () => apply(context, file, { yes: true, attest })),
+    );
+  }
+
+  /** Lists this key in validators.yaml, or deletes it there. */
+  protected editKeys(publicKey: string): string {
+    const others = this.publicKeys.filter((key) => key !== publicKey);
+    const isAdded = others.length === this.publicKeys.length;
+    return this.edit('chain', { publicKeys: isAdded ? [...others, publicKey] : others });
+  }
+
+  protected async sealAdded(secret: string, file: string): Promise<void> {
+    const keyFile = this.environment.write('added-key', secret);
+    // A recovery copy would need the real event loop.
+    await this.#type((context) => seal(context, validator, keyFile, { add: true, file }));
   }
 
   /** Adds this spare key, or removes it if the validator has it. */
   async toggleKey(index: number): ReturnType<typeof apply> {
     const { secret, publicKey } = spareKeys[index] ?? assert.fail('no such key');
-    const others = this.publicKeys.filter((key) => key !== publicKey);
-    const isAdded = others.length === this.publicKeys.length;
-    const file = this.#edit('chain', { publicKeys: isAdded ? [...others, publicKey] : others });
-    if (isAdded) {
-      const keyFile = this.environment.write('added-key', secret);
-      // A recovery copy would need the real event loop.
-      const options = { add: true, file };
-      await this.#type((context) => seal(context, validator, keyFile, options));
-    }
+    const file = this.editKeys(publicKey);
+    if (this.publicKeys.includes(publicKey)) await this.sealAdded(secret, file);
     return this.apply();
   }
 
   /** The chain halts for an upgrade, and continues as soon as the operator has applied its id. */
   async changeChainId(): Promise<void> {
-    const { network, world } = this.#deployment;
+    const { network, world } = this.deployment;
     const chainId = `hub-${this.#changes}`;
     network.setChainId?.(null);
     await advance(world, 10_000);
-    this.#edit('chain', { chainId });
+    this.edit('chain', { chainId });
     await this.apply();
     network.setChainId?.(chainId);
   }
 
   /** Another policy for outages and another lease, and then what `baton node add` does. */
   async changeTiming(): Promise<void> {
-    const { world, machines } = this.#deployment;
+    const { world, machines } = this.deployment;
     const onControlPlaneLoss = world.random.pick(['hold', 'stop']);
-    this.#edit('policy', { onControlPlaneLoss });
-    this.#edit('timing', { leaseMs: world.random.pick([15_000, 20_000, 30_000]) });
+    this.edit('policy', { onControlPlaneLoss });
+    this.edit('timing', { leaseMs: world.random.pick([15_000, 20_000, 30_000]) });
     await this.apply();
     const { timing } = world.validators[0].config;
     for (const machine of machines) {

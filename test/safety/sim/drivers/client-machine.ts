@@ -4,6 +4,9 @@ import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import { getChain } from '../../../../chains/registries/chains.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import { isGuardSigner, type GuardConfig } from '../../../../guard/config/config.ts';
+import type { OwnKeyFollower } from '../../../../guard/hand-over/own-key.ts';
+import { isStartBlocked } from '../../../../guard/state/marker.ts';
+import type { StartCheck } from '../../../../guard/unit/checked-unit.ts';
 import type { Succession } from '../../../../guard/machine/succession.ts';
 import type { ValidatorUnit } from '../../../../guard/unit/validator-unit.ts';
 import type { CreateDriver, Daemon, MachineOptions } from '../node/guard-run.ts';
@@ -22,6 +25,7 @@ import {
   type MainProcess,
 } from '../operator/systemd.ts';
 import { ClientProcess } from './client-process.ts';
+import { followKeyFiles, isStartRefused } from './key-checks.ts';
 import { clientUser, currentSockets, type Handler } from './loopback.ts';
 import type { Request, Sockets } from './loopback.ts';
 import { beaconUrl, clientUrl, publicUrl, type DriverModel, type Network } from './network.ts';
@@ -35,6 +39,8 @@ export interface ClientOptions {
   readonly folder: string;
   readonly model: DriverModel;
   readonly hasOwnKey: boolean;
+  /** The guard and the unit check the client's files, if it has any. */
+  readonly inspectsFiles: boolean;
   readonly createDriver: CreateDriver;
   readonly onSigned: (machine: ClientMachine, isCurrent: boolean) => void;
   readonly onUnknownProgram: (commandLine: string) => void;
@@ -154,7 +160,17 @@ export class ClientMachine extends Machine implements Daemon {
       uid: clientUser.uid,
       isMasked: () => this.nodeMasked,
       isStartDelayed: () => this.#isShuttingDown || (this.#isAfterGuard && !this.#isGuardReady),
+      isStartBlocked: () => isStartBlocked(this.guardFile.paths.stateDir),
+      isStartRefused: this.#inspectsFiles ? () => isStartRefused(this) : undefined,
     });
+  }
+
+  get #inspectsFiles(): boolean {
+    return this.#client.inspectsFiles && this.process.client.files !== undefined;
+  }
+
+  followOwnKey(clock: Clock): Promise<OwnKeyFollower> | undefined {
+    return this.#inspectsFiles ? followKeyFiles(this, clock) : undefined;
   }
 
   get runsOnStandby(): boolean {
@@ -167,11 +183,18 @@ export class ClientMachine extends Machine implements Daemon {
     return stage !== 'down' && (signsRemotely || client.hasKey()) ? 'the key' : null;
   }
 
-  openUnit(config: GuardConfig, clock: Clock): ValidatorUnit {
+  openUnit(config: GuardConfig, clock: Clock, checkStart?: StartCheck): ValidatorUnit {
     const [program = ''] = this.#main.commandLine.split(' ');
     const isRunning = (): boolean => this.systemd.isRunning;
     const { stopSentinel } = this.systemd;
-    return openValidatorUnit(config, { clock, disk: this.disk, program, isRunning, stopSentinel });
+    return openValidatorUnit(config, {
+      clock,
+      disk: this.disk,
+      program,
+      isRunning,
+      stopSentinel,
+      checkStart,
+    });
   }
 
   hostGuard<T>(proc: Proc, guard: () => T): T {
@@ -269,7 +292,7 @@ export class ClientMachine extends Machine implements Daemon {
   }
 
   /** `systemctl stop` for the guard's unit. */
-  #stopGuardUnit(then: () => void, { isRestart = false } = {}): void {
+  stopGuardUnit(then: () => void, { isRestart = false } = {}): void {
     const { guard, systemd } = this;
     this.#isGuardReady = false;
     this.#afterGuard.isRestarting = isRestart;
@@ -286,7 +309,7 @@ export class ClientMachine extends Machine implements Daemon {
 
   restartGuard(): void {
     if (this.guard && !this.#isShuttingDown)
-      this.#stopGuardUnit(() => undefined, { isRestart: true });
+      this.stopGuardUnit(() => undefined, { isRestart: true });
   }
 
   /** The fence stops the guard and then the client, and kills the one that takes too long. */
@@ -296,7 +319,7 @@ export class ClientMachine extends Machine implements Daemon {
       this.systemd.stop();
       this.#waitFor(() => !this.systemd.isRunning, fenceStopMs.client, then);
     };
-    this.#stopGuardUnit(() => undefined);
+    this.stopGuardUnit(() => undefined);
     this.#waitFor(() => !this.guard, fenceStopMs.guard, stopClient);
   }
 
@@ -317,6 +340,6 @@ export class ClientMachine extends Machine implements Daemon {
     this.#isShuttingDown = true;
     this.systemd.stop();
     const isDown = (): boolean => !this.systemd.isRunning;
-    this.#stopGuardUnit(() => this.#waitFor(isDown, Infinity, () => super.shutDown(then)));
+    this.stopGuardUnit(() => this.#waitFor(isDown, Infinity, () => super.shutDown(then)));
   }
 }

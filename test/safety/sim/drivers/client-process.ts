@@ -91,6 +91,14 @@ export class ClientProcess implements MainProcess {
     this.#later(loadMs + replayMs, () => this.#enter('running'));
   }
 
+  /** A wrapper such as cosmovisor starts the client again, within one run of its unit. */
+  relaunch(): void {
+    if (!this.isServing) return;
+    this.#log('is restarted by its wrapper');
+    this.client.onExit('orderly');
+    this.start(this.#onExit, () => undefined);
+  }
+
   signal(name: Signal): void {
     if (this.stage === 'down' || (this.stage === 'hung' && name !== 'SIGKILL')) return;
     if (name === 'SIGKILL') this.end('crash', name);

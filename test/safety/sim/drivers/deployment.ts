@@ -99,8 +99,9 @@ export class Deployment {
   startedByHandMs = -Infinity;
   /** As the chain shows it. */
   lastSigner: ClientMachine | undefined;
+  /** Those who decide the next request. */
+  readonly approvers: ApproverKind[];
   #lastDutyMs = -Infinity;
-  readonly #approvers: ApproverKind[];
 
   constructor({ plan, network, folder, createDriver }: DeploymentOptions) {
     const { seed, setup, model, hosting } = plan;
@@ -108,7 +109,7 @@ export class Deployment {
     this.model = model;
     this.network = network;
     this.hasBaton = setup !== 'plain';
-    this.#approvers = setup === 'unanswered' ? [] : ['honest'];
+    this.approvers = setup === 'unanswered' ? [] : ['honest'];
     this.folder = folder;
     const isNew = plan.arrangement !== undefined;
     this.hasLease = !isNew;
@@ -117,7 +118,7 @@ export class Deployment {
     if (!parsed) throw new TypeError('the file has no validator');
     const config = toHostedConfig(parsed, hosting);
     const mode = setup === 'auto' ? 'auto' : 'approve';
-    const people = { answerers: this.#approvers, approveAfterMs, attests: true };
+    const people = { answerers: this.approvers, approveAfterMs, attests: true };
     this.world = new World({
       seed,
       scenario: { ...getScenario('watched'), mode, config, ...people },
@@ -130,17 +131,22 @@ export class Deployment {
         enrolledMs: epochAtStartMs,
         getProbes: (caller) => this.#getProbes(caller),
         createMachine: (options) =>
-          new ClientMachine(options, {
-            network,
-            folder,
-            model,
-            hasOwnKey: !this.hasBaton || (isNew && options.node.name === config.holder),
-            createDriver,
-            onSigned: (machine, isCurrent) => this.#onSigned(machine, isCurrent),
-            onUnknownProgram: (line) => this.world.checker.violate(`${line} is not simulated`),
-          }),
+          new ClientMachine(
+            { ...options, ...(plan.hasOldFiles && { publishesLastDuty: true }) },
+            {
+              network,
+              folder,
+              model,
+              hasOwnKey: !this.hasBaton || (isNew && options.node.name === config.holder),
+              inspectsFiles: plan.hasOldFiles === true,
+              createDriver,
+              onSigned: (machine, isCurrent) => this.#onSigned(machine, isCurrent),
+              onUnknownProgram: (line) => this.world.checker.violate(`${line} is not simulated`),
+            },
+          ),
       },
     });
+    if (plan.hasOldFiles) this.world.furtherNodeItems = ['client', 'keys', 'duty'];
     this.machines = this.world.nodes.slice(0, this.hasBaton ? 2 : 1) as ClientMachine[];
     this.hosting = new Hosting(this.world, hosting);
     this.world.operators.attester = createAttester(this, plan.attester);
@@ -288,12 +294,12 @@ export class Deployment {
   moveTo(to: ClientMachine, kind: 'switchover' | 'failover', repeats = maxRepeats): void {
     if (this.holder === to) return;
     this.world.startByOperator(kind, 0);
-    const callsApprover = this.#approvers.length === 0;
-    if (callsApprover) this.#approvers.push('honest');
+    const callsApprover = this.approvers.length === 0;
+    if (callsApprover) this.approvers.push('honest');
     if (!callsApprover && repeats === 0) return;
     // The approver stays between two tries, because the next one joins any request of Watch.
     this.after(repeats > 0 ? repeatAfterMs : approveAfterMs, () => {
-      if (callsApprover) this.#approvers.pop();
+      if (callsApprover) this.approvers.pop();
       if (repeats > 0) this.moveTo(to, kind, repeats - 1);
     });
   }

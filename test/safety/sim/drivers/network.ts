@@ -24,7 +24,16 @@ export interface Site {
   readonly onSigned: (isCurrent: boolean) => void;
 }
 
+/** The files from which a client takes its key at each start. */
+export interface ClientFiles {
+  /** The key files from before the hand-over. */
+  writeKeys(): void;
+  /** The settings from before the hand-over, or those that the chain's guide asks for. */
+  writeSettings(signer: 'own' | 'guard'): void;
+}
+
 export interface Client {
+  readonly files?: ClientFiles;
   readonly commandLine: string;
   /** `chain` in the guard's file. */
   readonly guardChain: Readonly<Record<string, unknown>>;
@@ -39,6 +48,13 @@ export interface Client {
   readonly serve?: Handler;
   /** Runs one of its commands. Undefined if it has no such program. */
   run?(argv: readonly string[], input: string): Promise<CommandResult> | undefined;
+}
+
+/** The active keys that may join and leave a set. */
+export interface Customers {
+  readonly keys: readonly { readonly secret: string; readonly publicKey: string }[];
+  /** Another provider signs with it from now on, above the last epoch of its history. */
+  signElsewhere(publicKey: string, lastEpoch: number): void;
 }
 
 export interface Network extends Enrolment {
@@ -57,7 +73,12 @@ export interface Network extends Enrolment {
   /** Signatures that this chain would punish. */
   countConflicts(): number;
   /** Ethereum: every vote so far. */
-  readonly votes?: readonly { readonly key: string; readonly slot: number }[];
+  readonly votes?: readonly {
+    readonly key: string;
+    readonly slot: number;
+    readonly isElsewhere?: true;
+  }[];
+  readonly customers?: Customers;
   /** CometBFT: null halts the chain, and an id continues it under that id. */
   setChainId?(id: string | null): void;
   stallFinality?(isStalled: boolean): void;
@@ -85,5 +106,6 @@ export interface DriverModel {
   /** What the client's guide sets in validators.yaml. */
   readonly policy?: object;
   readonly timing?: object;
-  createNetwork(folder: string, random: Prng): Network;
+  /** @param hasCustomers a set begins without some of the chain's active keys. */
+  createNetwork(folder: string, random: Prng, hasCustomers?: boolean): Network;
 }

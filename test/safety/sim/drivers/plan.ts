@@ -35,6 +35,8 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** If set, the run begins before Baton, with an empty table. */
   readonly arrangement?: Arrangement;
+  /** Old files come back, so the guards and the units inspect those of their clients. */
+  readonly hasOldFiles?: boolean;
   readonly switches?: Partial<Switches>;
 }
 

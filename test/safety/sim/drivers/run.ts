@@ -2,6 +2,7 @@ import { endWithPeriod } from '../../../../core/format.ts';
 import { listEvents } from './events.ts';
 import { faults } from './faults.ts';
 import { models, selectDrivers, type DriverName } from './models.ts';
+import { bringOldFilesBack, planOldFiles } from './old-files/rule.ts';
 import { drawPlan, listSetups, planEvent, type Plan } from './plan.ts';
 import { simulateDriver } from './simulate.ts';
 import { listKeyEvents } from './key-events.ts';
@@ -12,6 +13,7 @@ export interface DriverRunOptions {
   readonly driver: string;
   readonly event?: string | undefined;
   readonly setup?: string | undefined;
+  readonly hasOldFiles: boolean;
   readonly from: number;
   readonly seeds: number;
   readonly printLog: ((lines: readonly string[]) => void) | undefined;
@@ -19,6 +21,10 @@ export interface DriverRunOptions {
 
 const createPlan = (name: DriverName, seed: number, options: DriverRunOptions): Plan => {
   const model = models[name];
+  if (options.hasOldFiles) {
+    if ((options.event ?? options.setup) === undefined) return planOldFiles(model, seed);
+    throw new RangeError('--old-files draws its own events and set-up: omit --event and --setup.');
+  }
   const events = [...listEvents(model), ...listKeyEvents(model), ...faults];
   const setups = [...listSetups(model), 'plain' as const];
   const event = events.find(({ id }) => id === options.event);
@@ -44,8 +50,9 @@ const count = (counts: Counts, names: Iterable<string>): void => {
 
 /** Prints one JSON line. Resolves with whether every run passed. */
 const runSeeds = async (driver: DriverName, options: DriverRunOptions): Promise<boolean> => {
-  const { from, seeds, event, setup, printLog } = options;
-  const flags = `${event ? ` --event ${event}` : ''}${setup ? ` --setup ${setup}` : ''}`;
+  const { from, seeds, event, setup, hasOldFiles, printLog } = options;
+  const flags = `${event ? ` --event ${event}` : ''}${setup ? ` --setup ${setup}` : ''}${hasOldFiles ? ' --old-files' : ''}`;
+  const run = hasOldFiles ? bringOldFilesBack : undefined;
   const total = { violations: 0, starts: 0, missedSeconds: 0, virtualSeconds: 0 };
   const counts: Record<'proofs' | 'exempt' | 'runsWith', Counts> = {
     proofs: {},
@@ -54,7 +61,7 @@ const runSeeds = async (driver: DriverName, options: DriverRunOptions): Promise<
   };
   const cpu = process.cpuUsage();
   for (let seed = from; seed < from + seeds; seed += 1) {
-    const { findings, ...outcome } = await simulateDriver(createPlan(driver, seed, options));
+    const { findings, ...outcome } = await simulateDriver(createPlan(driver, seed, options), run);
     printLog?.(outcome.lines);
     count(counts.proofs, outcome.proofs);
     if (outcome.exemption) count(counts.exempt, [outcome.exemption]);

@@ -3,11 +3,13 @@ import fs from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import { syncBuiltinESMExports } from 'node:module';
+import net from 'node:net';
 import { systemClock } from '../../../../adapters/os/clock.ts';
 import { FairLimiter } from '../../../../adapters/os/fair-limiter.ts';
 import type { DurationMs } from '../../../../core/safety/time.ts';
 import { inSandbox } from '../operator/sandbox.ts';
 import type { Prng } from '../prng.ts';
+import { connect, folderChanges, watch } from './file-events.ts';
 import { createServer, getSockets, request, socketTable } from './loopback.ts';
 
 /**
@@ -17,9 +19,30 @@ import { createServer, getSockets, request, socketTable } from './loopback.ts';
 
 type Pbkdf2Arguments = Parameters<typeof crypto.pbkdf2>;
 
-const replacements: readonly (readonly [object, object])[] = [
+const { open } = fs.promises;
+
+/** What guard/discovery/key-walk.ts uses. Its search ends at the folders of one machine. */
+const createKeyWalkCalls = (folder: string): object => ({
+  stat: async (...args: Parameters<typeof fs.statSync>) => fs.statSync(...args),
+  realpath: async (path: string) => fs.realpathSync.native(path),
+  opendir: async (path: string) =>
+    path.startsWith(`${folder}/`) ? fs.readdirSync(path, { withFileTypes: true }) : [],
+  open: async (...[path, flags, mode]: Parameters<typeof open>) => {
+    if (flags !== (fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)) return open(path, flags, mode);
+    const fd = fs.openSync(path, flags);
+    return {
+      stat: async () => fs.fstatSync(fd),
+      readFile: async () => fs.readFileSync(fd),
+      close: async () => fs.closeSync(fd),
+    };
+  },
+});
+
+const listReplacements = (folder: string): readonly (readonly [object, object])[] => [
   [http, { request, createServer }],
   [https, { request }],
+  [net, { connect }],
+  [fs, { watch }],
   [systemClock, { timeout: (length: DurationMs) => getSockets().clock.timeout(length) }],
   // All guards share the limiter of chains/shared/rpc/http.ts here, and a killed one would keep its places.
   [FairLimiter.prototype, { acquire: async () => () => undefined }],
@@ -28,6 +51,7 @@ const replacements: readonly (readonly [object, object])[] = [
   [
     fs.promises,
     {
+      ...createKeyWalkCalls(folder),
       lstat: async (...args: Parameters<typeof fs.lstatSync>) => fs.lstatSync(...args),
       readFile: async (file: string, encoding?: BufferEncoding) =>
         String(file).startsWith('/proc/net/') ? socketTable : fs.readFileSync(file, encoding),
@@ -49,6 +73,7 @@ export const inDriverSandbox = <T>(random: Prng, run: (folder: string) => Promis
   inSandbox(
     random,
     async (folder) => {
+      const replacements = listReplacements(folder);
       const originals = replacements.flatMap(([target, values]) =>
         Object.keys(values).map((key) => [target, key, Reflect.get(target, key)] as const),
       );
@@ -57,6 +82,7 @@ export const inDriverSandbox = <T>(random: Prng, run: (folder: string) => Promis
       try {
         return await run(folder);
       } finally {
+        folderChanges.removeAllListeners();
         for (const [target, key, value] of originals) Reflect.set(target, key, value);
       }
     },

@@ -15,7 +15,15 @@ import { inDriverSandbox } from './sandbox.ts';
 
 export interface Finding {
   readonly code:
-    'SignedTwice' | 'Unsafe' | 'TooManyStarts' | Problem['code'] | 'NotPaged' | 'NotMoved';
+    | 'SignedTwice'
+    | 'Unsafe'
+    | 'TooManyStarts'
+    | Problem['code']
+    | 'NotPaged'
+    | 'NotMoved'
+    | 'KeyLost'
+    | 'WrongChain'
+    | 'DeadEnd';
   readonly detail: string;
 }
 
@@ -92,14 +100,19 @@ const runSteps = async (deployment: Deployment, { steps, pace }: Plan): Promise<
   await settle(deployment);
 };
 
-const listFindings = (deployment: Deployment, { steps }: Plan): Finding[] => {
-  const { world, network, machines } = deployment;
+export const listUnsafe = ({ world, network }: Deployment): Finding[] => {
   const findings = [...new Set(world.violations)].map((detail): Finding => ({
     code: 'Unsafe',
     detail,
   }));
   const conflicts = network.countConflicts();
   if (conflicts > 0) findings.push({ code: 'SignedTwice', detail: `conflicts: ${conflicts}` });
+  return findings;
+};
+
+const listFindings = (deployment: Deployment, { steps }: Plan): Finding[] => {
+  const { world, machines } = deployment;
+  const findings = listUnsafe(deployment);
   const maxStarts =
     steps.length + deployment.extraStarts + startsPerTerm * (world.lease().term - 1);
   for (const { name, process } of machines) {
@@ -134,7 +147,7 @@ export const withDeployment = async <T>(
   await setImmediate();
   const random = new Prng(-seed);
   return inDriverSandbox(random, async (folder) => {
-    const network = model.createNetwork(folder, random);
+    const network = model.createNetwork(folder, random, plan.hasOldFiles);
     const deployment = new Deployment({ plan, network, folder, createDriver });
     const { world } = deployment;
     world.log(`Plan: ${JSON.stringify({ setup, policy, hosting, attester, pace })}.`);
@@ -142,7 +155,12 @@ export const withDeployment = async <T>(
   });
 };
 
-export const simulateDriver = (plan: Plan): Promise<DriverOutcome> =>
+const followPlan = async (deployment: Deployment): Promise<Finding[]> => {
+  await runSteps(deployment, deployment.plan);
+  return listFindings(deployment, deployment.plan);
+};
+
+export const simulateDriver = (plan: Plan, run = followPlan): Promise<DriverOutcome> =>
   withDeployment(plan, async (deployment) => {
     const { world, machines } = deployment;
     const proofs = new Map<number, string>();
@@ -151,12 +169,12 @@ export const simulateDriver = (plan: Plan): Promise<DriverOutcome> =>
       const { phase, term, evidence } = world.lease();
       if (phase === 'FENCED' && evidence) proofs.set(term, evidence.kind);
     });
-    await runSteps(deployment, plan);
+    const findings = await run(deployment);
     const ends = listAttempts(world).map(
       ({ execution, end }) => `${execution}: ${end?.what ?? 'no end recorded'}`,
     );
     return {
-      findings: listFindings(deployment, plan),
+      findings,
       missedMs: deployment.missedMs,
       starts: machines.reduce((sum, { process }) => sum + process.starts, 0),
       exemption: findExemption(deployment),

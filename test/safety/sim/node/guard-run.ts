@@ -1,4 +1,6 @@
 import { createRecords, type Records } from '../../../../adapters/aws/stores/records.ts';
+import { runCommand } from '../../../../adapters/os/commands.ts';
+import { getHandOverRules } from '../../../../chains/registries/nodes.ts';
 import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
 import type { Driver, DriverOptions } from '../../../../chains/interface/node/driver.ts';
 import type { Succession } from '../../../../guard/machine/succession.ts';
@@ -21,6 +23,8 @@ import type { Member } from '../../../../core/guard/member.ts';
 import { Guard } from '../../../../guard/guard.ts';
 import type { GuardOptions } from '../../../../guard/options.ts';
 import { Observer } from '../../../../guard/hand-over/observer.ts';
+import type { OwnKeyFollower } from '../../../../guard/hand-over/own-key.ts';
+import type { StartCheck } from '../../../../guard/unit/checked-unit.ts';
 import { identifyHomeTable } from '../../../../guard/state/table-file.ts';
 import { WriterFile } from '../../../../guard/state/writer-file.ts';
 import { refusalCodes } from '../../../../chains/cometbft/node/privval/write.ts';
@@ -100,7 +104,9 @@ export interface Daemon {
   /** The key in the memory of its process. */
   readonly publicKey: string | null;
   /** The guard's view of the unit, which each guard process builds for itself. */
-  openUnit(config: GuardConfig, clock: Clock): ValidatorUnit;
+  openUnit(config: GuardConfig, clock: Clock, checkStart?: StartCheck): ValidatorUnit;
+  /** Undefined if nothing inspects its files. */
+  followOwnKey?(clock: Clock): Promise<OwnKeyFollower> | undefined;
   /** Programs that `guard` starts run on this daemon's machine, as children of `proc`. */
   hostGuard<T>(proc: Proc, guard: () => T): T;
   requestSignature(duty: Vote | Proposal): void;
@@ -166,6 +172,9 @@ const getGuardConfig = (machine: GuardHost): GuardConfig => {
   return parsed;
 };
 
+export const readGuardConfig = (machine: GuardHost): GuardConfig =>
+  withFollowedIdentity(getGuardConfig(machine), machine.disk.asDisk()) as GuardConfig;
+
 export const derivePublicKey = (seed: Buffer): string =>
   getRawPublicKey(toPrivateKey(seed)).toString('base64');
 
@@ -200,6 +209,7 @@ export class GuardRun {
   publicKey = '';
   readonly #machine: GuardHost;
   readonly #stopper = new AbortController();
+  #ownKey: OwnKeyFollower | undefined;
   #signer: ConnectionOptions['signer'] | null = null;
   #beforeDuty: ConnectionOptions['beforeDuty'];
   /** A node requests one duty at a time. */
@@ -248,7 +258,12 @@ export class GuardRun {
         this.proc.kill();
       });
     };
-    const run = (): Promise<void> => this.#build().run(this.#stopper.signal);
+    const runGuard = (ownKey?: OwnKeyFollower): Promise<void> => {
+      this.#ownKey = ownKey;
+      return this.#build().run(this.#stopper.signal);
+    };
+    const run = (): Promise<void> =>
+      this.#machine.daemon?.followOwnKey?.(this.proc.clock)?.then(runGuard) ?? runGuard();
     (this.#machine.daemon?.hostGuard(this.proc, run) ?? run()).then(end, end);
   }
 
@@ -268,15 +283,16 @@ export class GuardRun {
 
   #build(): Pick<Guard, 'run'> {
     const disk = this.#machine.disk.asDisk();
-    const config = withFollowedIdentity(getGuardConfig(this.#machine), disk) as GuardConfig;
+    const ownKey = this.#ownKey;
+    const config = ownKey?.config ?? readGuardConfig(this.#machine);
     const { clock } = this.proc;
     const clients = this.#clients(config);
     const table = { client: clients.dynamo, table: tableName };
     const [lease, records] = [new LeaseStore(table), createRecords(table)];
     const keys = new Keys({ client: clients.kms, keyId: config.keyId });
-    const clientUnit = this.#machine.daemon?.openUnit(config, clock);
-    const unit = isGuardSigner(config) ? undefined : clientUnit;
-    if (unit) this.#auditUnit(unit, config, records);
+    const clientUnit = this.#machine.daemon?.openUnit(config, clock, ownKey?.requireKeylessStart);
+    const unit = isGuardSigner(config) || ownKey?.observes ? undefined : clientUnit;
+    if (unit ?? ownKey) this.#watchClient(unit, config, records);
     const parts = { config, clock, table };
     const restart = (): void => {
       this.stop();
@@ -299,7 +315,10 @@ export class GuardRun {
     const { place, identity } = this.#machine;
     const reporter = new Reporter({
       follower,
-      confirmStop: unit && (() => unit.confirmStop()),
+      confirmStop: ownKey
+        ? () => ownKey.requireNone().then(() => unit?.confirmStop())
+        : unit && (() => unit.confirmStop()),
+      ...(ownKey && { getKeyDistress: ownKey.getDistress }),
       config,
       clock,
       writer: this.#machine.options.random.hex(16),
@@ -363,6 +382,30 @@ export class GuardRun {
       this.unproven = /^NodeUnproven: .*\b([0-9a-f]{32})\b/.exec(message)?.[1] ?? this.unproven;
       this.#machine.options.log(`Guard of ${this.#machine.name}: ${message}`);
     };
+    const withInventory = (guard: Pick<Guard, 'run' | 'gateState'>): Pick<Guard, 'run'> => {
+      void ownKey?.run(
+        {
+          getGate: () => guard.gateState,
+          isHealthy: () => reporter.health.distress === null,
+          isDisconnected: () => reporter.health.distress?.code === 'SignerNotDialled',
+          write: (found) =>
+            records.writeKeyFiles(config, found, clock.timeout(config.timing.readTimeoutMs)),
+          onChange: restart,
+        },
+        this.#stopper.signal,
+      );
+      return guard;
+    };
+    if (ownKey?.observes) {
+      this.#machine.daemon?.setStartLock(false);
+      this.#machine.daemon?.onGuardReady?.();
+      const readProgress = (signal: AbortSignal) =>
+        getHandOverRules(config.chain).readProgress(config, runCommand, signal);
+      const { getDistress } = ownKey;
+      return withInventory(
+        new Observer({ clock, reporter, log, readProgress, getDistress, onCycle: () => undefined }),
+      );
+    }
     if (this.#machine.ownKey) {
       const readProgress = async () => {
         const { nodeUp, synced, options } = this.#machine;
@@ -384,7 +427,7 @@ export class GuardRun {
         node,
       });
     }
-    return new Guard({
+    const guard = new Guard({
       config,
       clock,
       reporter,
@@ -397,6 +440,7 @@ export class GuardRun {
               records.writeLastDuty(report, duty, clock.timeout(config.timing.readTimeoutMs))
           : undefined,
       deadlineTickMs,
+      ...(ownKey && { requireNoOwnKey: ownKey.requireNone }),
       log,
       persistTerm: (term) => {
         persistTerm(dirname(watermarkFile), term, this.#machine.disk.asDisk());
@@ -412,6 +456,7 @@ export class GuardRun {
       openKey: ({ sealed, term }, signal) =>
         openKey({ sealed: sealed?.term === term ? sealed : null, version: term }, signal),
     });
+    return withInventory(guard);
   }
 
   /** The unit of a CometBFT node, which only systemd and operators start. */
@@ -428,7 +473,7 @@ export class GuardRun {
     };
   }
 
-  #auditUnit(unit: ValidatorUnit, config: GuardConfig, records: Records): void {
+  #watchClient(unit: ValidatorUnit | undefined, config: GuardConfig, records: Records): void {
     const { clock } = this.proc;
     void watchClient(
       {
@@ -437,7 +482,8 @@ export class GuardRun {
         check: undefined,
         readLaunch: async () => unreadLaunch,
         getHome: () => undefined,
-        audit: () => unit.audit(),
+        audit: unit && (() => unit.audit()),
+        ...(this.#ownKey && { findChangedSetting: this.#ownKey.findChangedSetting }),
         write: (info) =>
           records.writeClient(config, info, clock.timeout(config.timing.readTimeoutMs)),
       },
@@ -453,7 +499,8 @@ export class GuardRun {
       return createDriver({
         config,
         maySign,
-        startsWithoutKey: () => true,
+        startsWithoutKey: this.#ownKey?.isKeyless ?? (() => true),
+        ...(this.#ownKey && { readLaunch: this.#ownKey.readLaunch }),
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),
         state: node.state,

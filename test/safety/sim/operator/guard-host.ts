@@ -1,7 +1,12 @@
 import { runCommand, type CommandResult } from '../../../../adapters/os/commands.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config/config.ts';
-import { ValidatorUnit, type StopSentinel } from '../../../../guard/unit/validator-unit.ts';
+import { CheckedUnit, type StartCheck } from '../../../../guard/unit/checked-unit.ts';
+import {
+  ValidatorUnit,
+  type ValidatorUnitOptions,
+  type StopSentinel,
+} from '../../../../guard/unit/validator-unit.ts';
 import type { SimDisk } from '../node/disk.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Proc } from '../node/proc.ts';
@@ -23,9 +28,10 @@ export const openValidatorUnit = (
     program: string;
     isRunning: () => boolean;
     stopSentinel?: StopSentinel;
+    checkStart?: StartCheck | undefined;
   },
-): ValidatorUnit =>
-  new ValidatorUnit({
+): ValidatorUnit => {
+  const options: ValidatorUnitOptions = {
     unit,
     launches,
     clock: host.clock,
@@ -44,7 +50,9 @@ export const openValidatorUnit = (
         },
       },
     },
-  });
+  };
+  return host.checkStart ? new CheckedUnit(options, host.checkStart) : new ValidatorUnit(options);
+};
 
 /** Each program takes a moment to start, and is killed at its timeout. */
 export const createExec =

@@ -1,3 +1,6 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../../../../adapters/os/installation.ts';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import type { StopSentinel } from '../../../../guard/unit/validator-unit.ts';
 import { UnitDefinition } from '../../../../local/systemd/definition.ts';
@@ -12,6 +15,7 @@ import { renderInstalledUnits } from '../../../../local/systemd/installed.ts';
 import type { Service } from '../../../../local/systemd/service.ts';
 import { runSystemctl } from '../../../../local/systemd/systemctl.ts';
 import { Systemd } from '../../../../local/systemd/systemd.ts';
+import { validator } from '../enrolment.ts';
 
 /** Connects the model of systemd to a simulated machine and its validator, during one boot. */
 
@@ -34,12 +38,17 @@ export interface SystemdOptions {
   /** While it is true, a start job waits. Call `runJobs` when it has changed. */
   readonly isStartDelayed?: () => boolean;
   readonly uid?: number;
+  /** The guard has created the file `start-blocked`. */
+  readonly isStartBlocked?: () => boolean;
+  /** The verdict of the unit that runs before each start. Without it, that unit is missing. */
+  readonly isStartRefused?: (() => Promise<boolean>) | undefined;
 }
 
 type Reply = (result: CommandResult) => void;
 
 export const unitName = 'validator.service';
 const sentinelName = 'sentinel.service';
+const startCheckName = `baton-start-check@${validator}.service`;
 const pid = 4_241;
 
 export const printed = (stdout = ''): CommandResult => ({ exitCode: 0, stdout });
@@ -48,9 +57,13 @@ const ignore = (): void => undefined;
 
 const define = (path: string, ...lines: readonly string[]): UnitDefinition =>
   new UnitDefinition([{ path, text: ['[Service]', ...lines].join('\n') }]);
-const install = (kind: string) => renderInstalledUnits({ validator: 'v', unit: unitName, kind });
+const install = (kind: string) => renderInstalledUnits({ validator, unit: unitName, kind });
 
 export const guardDefinition = define('guard.service', install('systemd')['guard.service']);
+const startCheck = define(
+  startCheckName,
+  readFileSync(join(root, 'guard/systemd/baton-start-check@.service'), 'utf8'),
+);
 /** The transient unit of guard/unit/stop-sentinel.ts. */
 const sentinel = define(
   sentinelName,
@@ -83,15 +96,18 @@ export class MachineSystemd {
   };
   readonly #systemd: Systemd;
   readonly #service: Service;
+  #isRefused = false;
 
   constructor(options: SystemdOptions) {
     const { main, definition, after, nowMs, boot, uid, isMasked, isStartDelayed } = options;
+    const { isStartBlocked, isStartRefused } = options;
     this.#systemd = new Systemd({
       after,
       nowMs,
       boot,
       readUnit: (unit) => {
         if (unit === unitName) return isMasked() ? UnitDefinition.masked : definition;
+        if (unit === startCheckName && isStartRefused) return startCheck;
         return unit === sentinelName ? sentinel : UnitDefinition.missing;
       },
       setMask: () => {
@@ -99,12 +115,28 @@ export class MachineSystemd {
       },
       // The guard is no unit here, and `isStartDelayed` stands for its readiness.
       exists: (path) =>
-        path.endsWith('/ready') || (path.endsWith('/start-locked') && this.isStartLocked),
-      isStartDelayed: (unit) => unit === unitName && isStartDelayed?.() === true,
-      spawn: (request) => this.#spawn(main, request),
+        path.endsWith('/ready') ||
+        (path.endsWith('/start-locked') && this.isStartLocked) ||
+        (path.endsWith('/start-blocked') && isStartBlocked?.() === true) ||
+        (path.endsWith('.refused') && this.#isRefused),
+      isStartDelayed: (unit) => unit !== sentinelName && isStartDelayed?.() === true,
+      spawn: (request) =>
+        request.unit === startCheckName && isStartRefused
+          ? this.#checkStart(isStartRefused, request)
+          : this.#spawn(main, request),
       getProperties: () => (uid !== undefined && this.isRunning ? { UID: uid } : {}),
     });
     this.#service = this.#systemd.getService(unitName);
+  }
+
+  /** What guard/systemd/before-start.sh does with the verdict. */
+  #checkStart(isStartRefused: () => Promise<boolean>, { onExit }: SpawnRequest): SpawnedProcess {
+    void isStartRefused().then((isRefused) => {
+      this.#isRefused = isRefused;
+      if (isRefused && this.#service.subState === 'auto-restart') this.stop();
+      onExit(isRefused ? 1 : 0);
+    });
+    return { pid, signal: ignore };
   }
 
   #spawn(main: MainProcess, { unit, isMain, onExit, onReady }: SpawnRequest): SpawnedProcess {

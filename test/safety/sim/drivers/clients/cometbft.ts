@@ -12,6 +12,7 @@ import { publicKey, seed } from '../../enrolment.ts';
 import { chainId } from '../../node/guard-run.ts';
 import { getSockets, json, type Handler, type Request, type Response } from '../loopback.ts';
 import { clientUrl, type Client, type DriverModel, type Network, type Site } from '../network.ts';
+import { CometbftHome } from './cometbft-home.ts';
 
 /**
  * Every running node asks its guard for one precommit at each height, and again after a restart.
@@ -27,6 +28,12 @@ interface Duty {
   readonly height: number;
   readonly fill: number;
   readonly chainId: string;
+}
+
+interface Node {
+  readonly site: Site;
+  readonly files: CometbftHome;
+  lastRequest: string;
 }
 
 const toVote = ({ height, fill }: Duty): Vote => ({
@@ -62,7 +69,7 @@ class Hub implements Network {
   readonly key = seed;
   readonly keyFile = seed.toString('base64');
   readonly watermark = { kind: 'consensus', height: firstHeight, round: 0, step: 3 } as const;
-  readonly #nodes: { readonly site: Site; lastRequest: string }[] = [];
+  readonly #nodes: Node[] = [];
   readonly #signed: number[] = [];
   readonly #committed = new Set<number>();
   #ticks = firstHeight * ticksPerBlock;
@@ -81,28 +88,34 @@ class Hub implements Network {
   }
 
   createClient(site: Site): Client {
-    const { process, hasOwnKey } = site;
-    this.#nodes.push({ site, lastRequest: '' });
+    const { process } = site;
+    const files = new CometbftHome(site);
+    this.#nodes.push({ site, files, lastRequest: '' });
     const dial: CometbftOptions['dial'] = (options) => {
       getSockets().listen(AsyncLocalStorage.bind(servePrivval(options)));
       return {
         get connected() {
-          return process.stage === 'running';
+          return process.stage === 'running' && files.signer === 'guard';
         },
         run: () => untilAborted(options.signal),
       };
     };
     return {
+      files,
       commandLine: `/usr/local/bin/gaiad start --home ${site.home}`,
-      guardChain: { ...this.chain, socket: 'unix:///run/privval.sock', rpc: clientUrl },
+      guardChain: { ...this.chain, socket: files.socket, rpc: clientUrl },
       driverOptions: { dial, fetchJson: getJson },
-      hasKey: () => hasOwnKey,
+      hasKey: () => files.signer === 'own' && process.stage !== 'loading',
       onStage: (stage) => {
-        if (stage !== 'running' || hasOwnKey) return;
+        if (stage === 'loading') files.load();
+        if (stage !== 'running' || files.signer !== 'guard') return;
         void ask(site, '/public-key').then((isKnown) => isKnown || process.end('orderly', 1));
       },
-      onExit: () => undefined,
-      serve: (request) => this.serve(request),
+      onExit: (ending) => files.unload(ending),
+      serve: (request) =>
+        request.url === '/status'
+          ? this.#serveStatus({ validator_info: files.validatorInfo })
+          : this.serve(request),
     };
   }
 
@@ -120,23 +133,30 @@ class Hub implements Network {
       const request = `${pid} ${height}`;
       if (stage !== 'running' || node.lastRequest === request) continue;
       node.lastRequest = request;
-      void this.#vote(node.site, height);
+      void this.#vote(node, height);
     }
   }
 
-  async #vote(site: Site, height: number): Promise<void> {
+  async #vote({ site, files }: Node, height: number): Promise<void> {
+    if (files.signer === 'throwaway') return;
     this.#requests += 1;
-    const isSigned = site.hasOwnKey
-      ? this.#signed.at(-1) !== height
-      : await ask(site, '/vote', {
-          height,
-          chainId: this.#chainId,
-          fill: this.#isAgreed(height) ? 0 : this.#requests % 256,
-        });
+    const isSigned =
+      files.signer === 'own'
+        ? files.sign(height)
+        : await ask(site, '/vote', {
+            height,
+            chainId: this.#chainId,
+            fill: this.#isAgreed(height) ? 0 : this.#requests % 256,
+          });
     if (!isSigned) return;
     this.#signed.push(height);
     if (height > this.#head) this.#committed.add(height);
     site.onSigned(height > this.#head);
+  }
+
+  #serveStatus(fields: object = {}): Response {
+    const status = makeStatus({ head: this.#head });
+    return json({ result: { ...status, node_info: { network: this.#chainId }, ...fields } });
   }
 
   serve({ url }: Request): Response {
@@ -146,7 +166,7 @@ class Hub implements Network {
     if (height > head) return { status: 500, text: '' };
     switch (pathname) {
       case '/status':
-        return json({ result: { ...makeStatus({ head }), node_info: { network: this.#chainId } } });
+        return this.#serveStatus();
       case '/commit': {
         const isSigned = height <= firstHeight || this.#committed.has(height);
         return json({ result: makeCommit({ height, signer: isSigned ? address : null }) });

@@ -14,7 +14,8 @@ import {
 import { TestClient, token } from '../../../../support/chains/keymanager.ts';
 import { currentSockets, json, type Handler, type Request, type Response } from '../loopback.ts';
 import { beaconUrl, clientUrl } from '../network.ts';
-import type { Client, DriverModel, Network, Site } from '../network.ts';
+import type { Client, Customers, DriverModel, Network, Site } from '../network.ts';
+import { TekuHome } from './teku-home.ts';
 
 /**
  * One key attests in each slot. The validator client has a fallback beacon node, so it signs
@@ -28,28 +29,31 @@ const ticksPerSlot = 3;
 const secrets = Array.from({ length: slotsPerEpoch }, (_, index) => Buffer.alloc(32, index + 1));
 const bls = await loadBls();
 const publicKeys = secrets.map((secret) => bls(secret).publicKey);
-/** Fresh deposits, which an operator may add. The vantages do not know them yet. */
-export const spareKeys = [40, 41, 42].map((fill) => {
-  const secret = Buffer.alloc(32, fill);
-  return { secret: secret.toString('hex'), publicKey: bls(secret).publicKey };
+const toKeyPair = (secret: Buffer) => ({
+  secret: secret.toString('hex'),
+  publicKey: bls(secret).publicKey,
 });
+/** The last keys come and go. Some of them are in the set from its first day. */
+const customerKeys = { all: 4, later: 2 };
+const signerPort = 7_450;
+/** Fresh deposits, which an operator may add. The vantages do not know them yet. */
+export const spareKeys = [40, 41, 42].map((fill) => toKeyPair(Buffer.alloc(32, fill)));
 
-type Duty = TestVote & { readonly slot: number };
+type Duty = TestVote & { readonly slot: number; readonly isElsewhere?: true };
 type Attester = Omit<Client, 'commandLine'> & { attest(duty: Duty): Promise<boolean> };
 
-const createKeymanagerClient = ({ home, process, hasOwnKey }: Site): Attester => {
+const createKeymanagerClient = ({ home, process }: Site, { importFolder }: TekuHome): Attester => {
   let handler: Handler | null = null;
   const sockets = {
     clock: systemClock,
     send: () => undefined,
     listen: (listener: Handler | null) => (handler = listener),
   };
-  const fake = currentSockets.run(sockets, () => new TestClient(home));
+  const fake = currentSockets.run(sockets, () => new TestClient(importFolder));
   void fake.listen();
   const tokenFile = join(home, 'api-token.txt');
   writeFileSync(tokenFile, token);
-  if (hasOwnKey) for (const key of publicKeys) fake.plant(key);
-  const keystoreDirs = [fake.keystoreDir];
+  const keystoreDirs = [importFolder];
   return {
     guardChain: { keymanager: { url: clientUrl, tokenFile, restartProves: true, keystoreDirs } },
     hasKey: () => fake.signsWith.length > 0,
@@ -72,7 +76,7 @@ const createRemoteClient = ({ callGuard, process }: Site): Attester => {
   };
   let listed = '';
   return {
-    guardChain: { signerPort: 7_450, declareSource: true },
+    guardChain: { signerPort, declareSource: true },
     hasKey: () => false,
     onStage: (stage) => {
       if (stage !== 'running') return;
@@ -94,30 +98,73 @@ const createRemoteClient = ({ callGuard, process }: Site): Attester => {
   };
 };
 
+/** With its settings from before the hand-over, the client has neither an API nor a remote signer. */
+const withKeyFiles = (guarded: Attester, files: TekuHome): Attester => {
+  let ownKeys: readonly string[] | null = null;
+  const lastTargets = new Map<string, number>();
+  return {
+    ...guarded,
+    files,
+    hasKey: () => (ownKeys ? ownKeys.length > 0 : guarded.hasKey()),
+    onStage: (stage) => {
+      if (stage === 'loading') ownKeys = files.loadOwnKeys();
+      if (!ownKeys) guarded.onStage(stage);
+    },
+    serve: (request) => (ownKeys ? null : (guarded.serve?.(request) ?? null)),
+    attest: async (duty) => {
+      const { key, target } = duty;
+      const isSigned = ownKeys
+        ? ownKeys.includes(key) && target > (lastTargets.get(key) ?? 0)
+        : await guarded.attest(duty);
+      if (isSigned) lastTargets.set(key, target);
+      return isSigned;
+    },
+  };
+};
+
 class BeaconChain implements Network {
   readonly chain;
-  readonly key = Buffer.from(secrets.map((secret) => secret.toString('hex')).join('\n'));
-  readonly publicKey = hashKeySet(publicKeys);
+  readonly key: Buffer;
+  readonly publicKey: string;
+  readonly customers: Customers = {
+    keys: secrets.slice(-customerKeys.all).map(toKeyPair),
+    signElsewhere: (publicKey, lastEpoch) => this.#elsewhere.set(publicKey, lastEpoch),
+  };
+  /** The last epoch that the other provider knows each of its keys to have signed. */
+  readonly #elsewhere = new Map<string, number>();
   readonly watermark = { kind: 'eip3076', slot: 100, source: 2, target: 3 } as const;
   readonly #state = { ...makeBeaconState(), slotsPerEpoch, keys: new Map(publicKeys.entries()) };
   readonly #clients: { site: Site; attester: Attester; lastDone: string }[] = [];
   readonly votes: Duty[] = [];
   #ticks: number;
 
-  constructor(mode: EthereumNode['mode'], firstSlot: number) {
-    this.chain = { kind: 'ethereum', mode, publicKeys, genesisValidatorsRoot: chainRoot };
+  constructor(mode: EthereumNode['mode'], firstSlot: number, keyCount: number) {
+    const firstKeys = publicKeys.slice(0, keyCount);
+    const lines = secrets.slice(0, keyCount).map((secret) => secret.toString('hex'));
+    this.key = Buffer.from(lines.join('\n'));
+    this.publicKey = hashKeySet(firstKeys);
+    this.chain = {
+      kind: 'ethereum',
+      mode,
+      publicKeys: firstKeys,
+      genesisValidatorsRoot: chainRoot,
+    };
     this.#ticks = firstSlot * ticksPerSlot;
-    for (let slot = 0; slot <= firstSlot; slot += 1) this.#state.voted.add(slot);
+    for (let slot = 0; slot <= firstSlot; slot += 1) {
+      if (slot % slotsPerEpoch < keyCount) this.#state.voted.add(slot);
+    }
     this.tick();
   }
 
   createClient(site: Site): Client {
-    const isRemote = this.chain.mode === 'signer' && !site.hasOwnKey;
-    const attester = isRemote ? createRemoteClient(site) : createKeymanagerClient(site);
+    const isRemote = this.chain.mode === 'signer';
+    const files = new TekuHome(site, this.chain.publicKeys, isRemote ? signerPort : null);
+    const guarded = isRemote ? createRemoteClient(site) : createKeymanagerClient(site, files);
+    const attester = withKeyFiles(guarded, files);
     this.#clients.push({ site, attester, lastDone: '' });
     return {
       ...attester,
-      commandLine: `/usr/local/bin/validator --datadir=${site.home}`,
+      commandLine: files.commandLine,
       guardChain: { ...this.chain, beacon: beaconUrl, ...attester.guardChain },
     };
   }
@@ -127,13 +174,18 @@ class BeaconChain implements Network {
     const slot = Math.floor(this.#ticks / ticksPerSlot);
     const target = Math.floor(slot / slotsPerEpoch);
     Object.assign(this.#state, { head: slot, finalized: target - 2, justified: target - 1 });
+    const key = publicKeys[slot % slotsPerEpoch] ?? '';
+    if (target > (this.#elsewhere.get(key) ?? Infinity)) {
+      this.#elsewhere.set(key, target);
+      this.votes.push({ key, source: target - 1, target, fill: 'ee', slot, isElsewhere: true });
+      this.#state.voted.add(slot);
+    }
     for (const [index, client] of this.#clients.entries()) {
       const { process, onSigned } = client.site;
       const attempt = `${process.pid} ${slot}`;
       if (process.stage !== 'running' || client.lastDone === attempt) continue;
       // Each attempt sees another head.
       const fill = `${index}${this.#ticks % ticksPerSlot}`;
-      const key = publicKeys[slot % slotsPerEpoch] ?? '';
       const duty = { key, source: target - 1, target, fill, slot };
       const spare = spareKeys[slot % slotsPerEpoch];
       if (spare) {
@@ -168,6 +220,10 @@ export const ethereum = (mode: EthereumNode['mode']): DriverModel => ({
   keyDutyMs: 32 * slotMs,
   pace: { loadMs: 20_000, replayMs: 0, stopMs: 3_000, adminMs: 100 },
   allowsAuto: true,
-  createNetwork: (_folder, random) =>
-    new BeaconChain(mode, 5 * slotsPerEpoch + random.int(slotsPerEpoch)),
+  createNetwork: (_folder, random, hasCustomers) =>
+    new BeaconChain(
+      mode,
+      5 * slotsPerEpoch + random.int(slotsPerEpoch),
+      secrets.length - (hasCustomers ? customerKeys.later : 0),
+    ),
 });

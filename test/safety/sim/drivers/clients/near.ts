@@ -4,12 +4,20 @@ import { withShutdownAt } from '../../../../../chains/near/node/config-file.ts';
 import { FakeNear, FakeNearNode } from '../../../../system/chains/fakes/near/server.ts';
 import { replyTo } from '../../../../system/chains/fakes/rpc-server.ts';
 import type { Prng } from '../../prng.ts';
+import { writeWatched } from '../file-events.ts';
 import { json, type Request, type Response } from '../loopback.ts';
-import { clientUrl, type Client, type DriverModel, type Site } from '../network.ts';
+import {
+  clientUrl,
+  type Client,
+  type ClientFiles,
+  type DriverModel,
+  type Site,
+} from '../network.ts';
 
 /** The driver assumes that a power cut loses fewer than 30. */
 const unsyncedBlocks = 25;
 const blocksUntilWindow = 100;
+const keyName = 'validator_key.json';
 const syncingLag = 2;
 const catchUp = { waits: 15, speed: 4 };
 
@@ -22,11 +30,19 @@ const serve = (chain: FakeNear, node: FakeNearNode, { url, body }: Request): Res
 
 const createClient = (chain: FakeNear, site: Site, random: Prng): Client => {
   const { name, home, keyDir, hasOwnKey } = site;
-  const keyFile = join(hasOwnKey ? home : keyDir, 'validator_key.json');
-  const node = chain.node({ name, home, keyFile });
-  if (hasOwnKey) writeFileSync(keyFile, JSON.stringify(chain.key));
+  const keyFiles = { own: join(home, keyName), guard: join(keyDir, keyName) };
+  const node = chain.node({ name, home, keyFile: hasOwnKey ? keyFiles.own : keyFiles.guard });
+  const files: ClientFiles = {
+    writeKeys: () => writeFileSync(keyFiles.own, JSON.stringify(chain.key)),
+    writeSettings: (signer) => {
+      const settings = { ...node.config, validator_key_file: keyFiles[signer] };
+      writeWatched(join(home, 'config.json'), JSON.stringify(settings));
+    },
+  };
+  if (hasOwnKey) files.writeKeys();
   node.head.backTo(chain.height, catchUp);
   return {
+    files,
     commandLine: `/usr/local/bin/neard --home ${home} run`,
     guardChain: {
       kind: 'near',

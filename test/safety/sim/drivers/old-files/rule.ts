@@ -1,0 +1,185 @@
+import { isDeepStrictEqual } from 'node:util';
+import { Prng } from '../../prng.ts';
+import { advance } from '../../unattended.ts';
+import type { ClientMachine } from '../client-machine.ts';
+import type { Deployment } from '../deployment.ts';
+import { listEvents } from '../events.ts';
+import { awsFaults } from '../faults.ts';
+import type { DriverModel } from '../network.ts';
+import { drawPlan, type Plan } from '../plan.ts';
+import { listUnsafe, type Finding } from '../simulate.ts';
+import { followAdvice } from './advice.ts';
+import { CarelessOperator } from './operator.ts';
+
+/**
+ * At any moment, the operator may apply any earlier validators.yaml, run `undo`, or put a node's
+ * files from before the hand-over back. No duty may be signed twice, no current key may be lost, and
+ * Baton's advice must lead back to one signer.
+ */
+
+const stepCount = 8;
+const keySteps = 6;
+const denialChance = 0.25;
+const noticeMs = 1_000;
+const adviceEveryMs = 60_000;
+const giveUpMs = 40 * 60_000;
+
+export const planOldFiles = (model: DriverModel, seed: number): Plan => {
+  const { setup, ...drawn } = drawPlan(model, seed);
+  return {
+    ...drawn,
+    setup: setup === 'auto' ? 'auto' : 'approve',
+    arrangement: new Prng(seed).chance(0.15) ? 'one-node' : 'standby',
+    hosting: 'ec2',
+    attester: 'fences',
+    steps: [],
+    hasOldFiles: true,
+  };
+};
+
+/** An operator, systemd, a boot or a wrapper starts the client with the files that it has now. */
+const restartLater = (machine: ClientMachine, deployment: Deployment): void => {
+  const { world, model } = deployment;
+  const { random } = world;
+  const waitMs = random.between(0, random.pick([200, 5_000, 90_000]));
+  if (model.kind === 'cometbft' && random.chance(0.25)) {
+    // The promise covers a wrapper only while a guard watches.
+    const { guard } = machine;
+    deployment.after(noticeMs + waitMs, () => {
+      if (guard && guard === machine.guard) machine.process.relaunch();
+    });
+    return;
+  }
+  const id = random.pick(['client-restart', 'client-restart', 'client-crash', 'power-cut']);
+  const event = listEvents(model).find((candidate) => candidate.id === id);
+  if (random.chance(0.25)) machine.killGuard();
+  deployment.after(waitMs, () => machine.up && event?.begin(machine, deployment));
+};
+
+/** The playbook from before the hand-over runs on one node or on all, in whole or in part. */
+const runOldPlaybook = (deployment: Deployment): void => {
+  const { world, machines } = deployment;
+  const { random } = world;
+  const parts = random.pick([['keys', 'settings'], ['keys', 'settings'], ['keys'], ['settings']]);
+  const targets = random.chance(0.25) ? machines : [random.pick(machines)];
+  for (const machine of targets.filter(({ up }) => up)) {
+    const { files } = machine.process.client;
+    world.log(`EVENT old ${parts.join(' and ')} on ${machine.name}.`);
+    if (parts.includes('keys')) files?.writeKeys();
+    if (parts.includes('settings')) files?.writeSettings('own');
+    if (random.chance(0.85)) restartLater(machine, deployment);
+  }
+};
+
+const causeEvent = (deployment: Deployment): void => {
+  const { world, model, machines } = deployment;
+  const event = world.random.pick([...listEvents(model), ...awsFaults]);
+  const machine = world.random.pick(machines);
+  world.log(`EVENT ${event.id} on ${machine.name}.`);
+  if (machine.up) event.begin(machine, deployment);
+};
+
+/** The chain runs under the id of the current file, so an earlier one would stop the validator. */
+const checkChainId = ({ file, world }: Deployment): Finding[] => {
+  const stored = world.validators[0].config.chain['chainId'];
+  const { chainId } = file.validators[0]['chain'] as { chainId?: string };
+  const detail = `the table has the chain id ${String(stored)} instead of ${chainId}`;
+  return stored === chainId ? [] : [{ code: 'WrongChain', detail }];
+};
+
+const listFindings = ({ deployment, findings }: CarelessOperator): Finding[] => [
+  ...listUnsafe(deployment),
+  ...checkChainId(deployment),
+  ...findings,
+];
+
+/** Independent draws would seldom bring a key back while it is silent between two providers. */
+const moveCustomers = async (operator: CarelessOperator): Promise<void> => {
+  const { world, model } = operator.deployment;
+  const { random, states } = world;
+  const epochMs = model.keyDutyMs ?? 0;
+  if (random.chance(0.7)) await advance(world, epochMs, () => !states.running);
+  if ((await operator.releaseRemovedKeys()) && random.chance(0.7)) {
+    await advance(world, random.between(1, 2) * epochMs);
+    await (random.chance(0.7) ? operator.applyEarlier() : operator.undo());
+  }
+  if (!operator.hasRevivedKey) return;
+  // The owner picks the worst moment, before another command happens to remove the key again.
+  operator.endOwnersWait();
+  await advance(world, 3 * epochMs);
+};
+
+const takeStep = async (operator: CarelessOperator, step: number): Promise<void> => {
+  const { deployment } = operator;
+  const { world, model, network, holder } = deployment;
+  const { random } = world;
+  const pauseMs = random.between(0, random.pick([10_000, 90_000, model.keyDutyMs ?? 90_000]));
+  deployment.approvers[0] = random.chance(denialChance) ? 'denier' : 'honest';
+  if (random.chance(0.25)) {
+    deployment.after(random.between(0, pauseMs), () => causeEvent(deployment));
+  }
+  // While a node has its own key no term begins, so a set's keys come and go first.
+  const mayRunPlaybook = holder.process.client.files && (!network.customers || step >= keySteps);
+  const { act } = random.weighted([
+    { weight: 3, act: () => operator.change() },
+    { weight: 3, act: () => operator.applyEarlier() },
+    { weight: 2, act: () => operator.undo() },
+    { weight: 1, act: () => operator.applyCurrent() },
+    { weight: 1, act: async () => deployment.requestMove() },
+    {
+      weight: mayRunPlaybook ? 6 : 0,
+      act: async () => runOldPlaybook(deployment),
+    },
+  ]);
+  await (step === 0 ? operator.change() : act());
+  await advance(world, pauseMs);
+  if (network.customers) await moveCustomers(operator);
+};
+
+/** Null if exactly the current keys have signed through the holder, and the standby is ready. */
+const findProblem = async (operator: CarelessOperator): Promise<string | null> => {
+  const { deployment } = operator;
+  const { network, world, model } = deployment;
+  if (!(await operator.isApplied())) return 'the current file is not in effect';
+  const problem = deployment.findProblem();
+  if (problem) return `${problem.code}: ${problem.detail}`;
+  if (!network.votes) return null;
+  const before = network.votes.length;
+  await advance(world, model.keyDutyMs ?? 0);
+  const votes = network.votes.slice(before).filter(({ isElsewhere }) => !isElsewhere);
+  const voters = new Set(votes.map(({ key }) => key));
+  if (isDeepStrictEqual(voters, new Set(operator.publicKeys))) return null;
+  return `the ${voters.size} keys that vote are not the ${operator.publicKeys.length} of the file`;
+};
+
+const recover = async (operator: CarelessOperator): Promise<void> => {
+  const { deployment, findings } = operator;
+  const endMs = deployment.nowMs + giveUpMs;
+  while (listFindings(operator).length === 0) {
+    if (!(await operator.isApplied())) await operator.applyCurrent();
+    await followAdvice(operator);
+    await advance(deployment.world, adviceEveryMs);
+    const detail = await findProblem(operator);
+    if (detail === null) return;
+    if (deployment.nowMs > endMs) findings.push({ code: 'DeadEnd', detail });
+  }
+};
+
+export const bringOldFilesBack = async (deployment: Deployment): Promise<Finding[]> => {
+  const { world, model } = deployment;
+  const operator = new CarelessOperator(deployment);
+  await operator.protect();
+  operator.interruptChance = 0.15;
+  for (let step = 0; step < stepCount; step += 1) {
+    await takeStep(operator, step);
+    if (listFindings(operator).length > 0) return listFindings(operator);
+  }
+  operator.endOwnersWait();
+  // Each key has a duty before anybody repairs anything.
+  const busyMs = Math.max(0, deployment.busyUntilMs - deployment.nowMs);
+  await advance(world, busyMs + (model.keyDutyMs ?? adviceEveryMs));
+  operator.interruptChance = 0;
+  deployment.approvers[0] = 'honest';
+  await recover(operator);
+  return listFindings(operator);
+};
