@@ -113,13 +113,15 @@ export const defaultParts: readonly CiPart[] = [
   {
     name: 'sim',
     description:
-      '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver; routine changes; the life cycle of each set-up',
+      '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver; routine changes; 7 runs with old files; the life cycle of each set-up',
     needs: [],
     jobs: [
       { command: 'vitest run --project long life-cycle drivers/changes', vitest: true },
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
       sim('--machines'),
       sim('--driver all --seeds 2'),
+      sim('--old-files --driver cometbft --seeds 4'),
+      sim('--old-files --driver ethereum-signer,ethereum-keymanager,near --seeds 1'),
       sim('--gate --seeds 50'),
       ...Object.keys(plants).map((plant) =>
         simControl(`--gate --seeds 5 --plant ${plant}`, /^Violated: two signatures/m),
@@ -245,9 +247,12 @@ export const fullParts: readonly CiPart[] = [
   },
   {
     name: 'drivers',
-    description: "200 of today's seeds of each driver against slow clients",
+    description: "200 of today's seeds of each driver against slow clients, and 20 with old files",
     needs: [],
-    jobs: driverNames.map((name) => simToday(`--driver ${name} --seeds 200`)),
+    jobs: driverNames.flatMap((name) => [
+      simToday(`--driver ${name} --seeds 200`),
+      simToday(`--old-files --driver ${name} --seeds 20`),
+    ]),
   },
   {
     name: 'year',

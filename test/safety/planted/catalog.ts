@@ -10,6 +10,7 @@ import { holdBugs } from './bugs/hold.ts';
 import { leaseBugs } from './bugs/lease.ts';
 import { leavingBugs } from './bugs/leaving.ts';
 import { livenessBugs } from './bugs/liveness.ts';
+import { oldFileBugs } from './bugs/old-files.ts';
 import { powerBugs } from './bugs/power.ts';
 import { watermarkBugs } from './bugs/watermark.ts';
 import { workflowBugs } from './bugs/workflow.ts';
@@ -26,6 +27,7 @@ const bugsByArea = {
   gate: gateBugs,
   guard: guardBugs,
   clients: clientBugs,
+  'old files': oldFileBugs,
   functions: functionBugs,
   workflow: workflowBugs,
   liveness: livenessBugs,
