@@ -1,6 +1,7 @@
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { hasKeySet } from '../../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { keyTrialMs } from '../../../core/guard/key-trial.ts';
 import { nextVersion } from '../../../core/guard/member.ts';
 import { listDifferentIdentity } from '../../../core/guard/settings-digest.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
@@ -66,6 +67,8 @@ const renewMembers = async (
       context.output.progress(`${config.id}: giving ${node.name} the new keys.`);
       await addMember(context, config, node.name, { renews: true });
     }
+    // Its guard signs before its client has restarted with the new set, which may then crash.
+    if (hasKeySet(config) && node !== ordered.at(-1)?.node) await context.clock.sleep(keyTrialMs);
     const readReport = () => context.records.readReport(config.id, node.id);
     if (!signs(await pollUntil(context, memberRestartMs, readReport, signs))) {
       lines.push(`! ${config.id}: ${node.name} does not sign with the new keys yet.`);

@@ -458,6 +458,12 @@ test('members get added keys one after another, and none after one that does not
   expect(await apply([1, 2, 3], gate), text).toBe('exit 6');
   expect(await hasNewKeys(birch)).toBe(false);
 
+  // It signs at first, and fails once its client has restarted.
+  await report(amber, [1, 2, 3]);
+  set({ onSleep: async () => void (await report(amber, [1, 2, 3], false)) });
+  expect(await apply([1, 2, 3], gate), text).toBe('exit 6');
+  expect(await hasNewKeys(birch)).toBe(false);
+
   await report(amber, [1, 2, 3]);
   set({
     onSleep: async () => void ((await hasNewKeys(birch)) && (await report(birch, [1, 2, 3]))),
