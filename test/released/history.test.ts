@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { getAppendLimit, HistoryStore } from '../../chains/ethereum/node/signer/store.ts';
@@ -24,7 +25,9 @@ test.each(releases)(
     for (let epoch = 3; epoch <= target; epoch += 1) store.advance(keys[0], votedIn(epoch));
     store.close();
 
-    const source = join(releasedTree(release), 'chains/ethereum/signer/store.ts');
+    const source = ['signer', 'node/signer']
+      .map((path) => join(releasedTree(release), 'chains/ethereum', path, 'store.ts'))
+      .find(existsSync)!;
     const released = (await import(source)) as { HistoryStore: typeof HistoryStore };
     const old = new released.HistoryStore(options);
     old.open({ keys, floor, unknown: { ...floor, target } });

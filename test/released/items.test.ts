@@ -16,6 +16,7 @@ import { MemberStore } from '../../adapters/aws/stores/members.ts';
 import { createRecords, type Records } from '../../adapters/aws/stores/records.ts';
 import { RelayLog } from '../../adapters/aws/stores/relay-log.ts';
 import { SlackThreads } from '../../adapters/aws/stores/slack-threads.ts';
+import { packNotes } from '../../adapters/aws/stores/survey-item.ts';
 import { TableCheck } from '../../adapters/aws/stores/table.ts';
 import { listBoxedKeys, listKeys } from '../../cli/operations/seal/chain-keys.ts';
 import { hashJson } from '../../core/canonical.ts';
@@ -126,7 +127,7 @@ const secondReaders: Readonly<Record<string, Read>> = {
   survey: async (_, { notes }) => {
     const validators = (notes as { validator: string }[]).map(({ validator }) => v(validator));
     const read = await records().journal.readSurvey(validators);
-    return { notes: validators.map((validator) => ({ validator, ...read.get(validator) })) };
+    return packNotes(validators.map((validator) => [validator, read.get(validator)!]));
   },
   table: () => new TableCheck(table).adoption(),
 };
@@ -196,6 +197,7 @@ const fourthReaders: Readonly<Record<string, Read>> = {
 /** With the kinds that dbbcb42a added. */
 const readers: Readonly<Record<string, Read>> = {
   ...fourthReaders,
+  'batch end': ([id]) => records().batches.readEnd(batchId.parse(id)),
   'config command': ([validator, , node]) =>
     records().orders.readCommand({ validator: v(validator), node: n(node) }),
   'config order': ([, , node]) => records().orders.readPower(n(node)),
