@@ -5,6 +5,7 @@ import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { enrolmentAdvice, formatInstallerCommand } from '../../core/guard/key-files.ts';
+import { isEnded } from '../../core/safety/lease.ts';
 import { explainUnsupported } from '../../core/guard/unsupported-setups.ts';
 import { isGuardSigner, getGuardUnit } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
@@ -189,8 +190,11 @@ const describeOrigin = async (
   };
 };
 
-const requireKeyless = async (machine: NodeMachine): Promise<void> => {
-  const { state, loaded, unknown, layout } = await takeInventory(machine);
+const requireKeyless = async (machine: NodeMachine, planned: Inventory): Promise<void> => {
+  // The marker of a repeated hand-over would make the guard's own imports pass for the client's keys.
+  const { stage } = planned.context;
+  const options = stage === 'protected' ? { stage } : {};
+  const { state, loaded, unknown, layout } = await takeInventory(machine, options);
   if (state === 'none') return;
   const cause = unknown?.cause ?? layout.ownSigner ?? `it would load ${loaded.join(', ')}`;
   throw new BatonError(
@@ -264,7 +268,7 @@ const planTakingKey = async (
     record = keepFiles(stateDir, record, paths);
   };
   const finish = async (): Promise<void> => {
-    await requireKeyless(machine);
+    await requireKeyless(machine, inventory);
     getHandOverRules(chain).allowStart?.(config);
     setStartBlocked(stateDir, false);
     ownSetupFile.remove(stateDir);
@@ -287,7 +291,7 @@ const planTakingKey = async (
 export const planHandOver = async (
   machine: NodeMachine,
   options: HandOptions,
-): Promise<{ search: Copies; takeKey: () => Promise<void> }> => {
+): Promise<{ search: Copies; isEnrolled: boolean; takeKey: () => Promise<void> }> => {
   const { config } = machine;
   await requireReady(machine, readRecord(config.paths.stateDir) !== null);
   // The guard will need the table to get the key.
@@ -305,18 +309,20 @@ export const planHandOver = async (
       hasStateFile: options.state !== undefined,
     });
   }
-  return { search, takeKey: await planTakingKey(machine, inventory, options) };
+  const isEnrolled = lease !== undefined && !isEnded(lease);
+  return { search, isEnrolled, takeKey: await planTakingKey(machine, inventory, options) };
 };
 
 export const handOver = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
   const { config, print } = machine;
   const { stateDir } = config.paths;
-  const { search, takeKey } = await planHandOver(machine, options);
+  const { search, isEnrolled, takeKey } = await planHandOver(machine, options);
   await takeKey();
   warnOfCopies(machine, search);
   print(`Handed over: ${config.unit} signs only through its guard.`);
   if (listKeptFiles(readRecord(stateDir)).length === 0) return;
   print(`The key file is kept in ${getKeptFolder(stateDir)}, where no validator loads it.`);
+  if (isEnrolled) return;
   print(enrolmentAdvice);
   print(`To undo the hand-over: ${formatInstallerCommand(config, '--hand-back')}`);
 };

@@ -1,11 +1,13 @@
 import { once } from 'node:events';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { recordImport } from '../../chains/ethereum/node/import-record.ts';
+import { parseNode } from '../../chains/ethereum/config.ts';
+import { enrolmentAdvice } from '../../core/guard/key-files.ts';
 import { clientNames } from '../../test/support/chains/ethereum-layouts.ts';
-import { hubKey } from '../../test/support/core.ts';
+import { hubKey, makeLease, t } from '../../test/support/core.ts';
 import {
   clientKinds,
   cometbftClient,
@@ -15,6 +17,7 @@ import {
 } from '../../test/support/guard/client-homes.ts';
 import { createFakeMachine } from '../../test/support/guard/fake-machine.ts';
 import { removeMarker, writeMarker } from '../state/marker.ts';
+import { persistTerm } from '../state/term-file.ts';
 import { handOver } from './hand-over.ts';
 import type { NodeMachine } from './machine.ts';
 import { followOwnKey } from './own-key.ts';
@@ -98,6 +101,21 @@ test.each(clientNames)(
     ]);
   },
 );
+
+test("a repeated hand-over leaves the guard's imports, and advises no enrolment", async () => {
+  const node = await createGuardedNode(ethereumClient('Teku', 'keymanager'));
+  persistTerm(node.stateDir, t(1));
+  recordImport(node.stateDir, { kind: 'eip3076', slot: 900, source: 27, target: 28 });
+  const keyFile = await node.restore();
+  node.setCommand(node.command);
+  const imported = join(parseNode(node.config.chain).keymanager?.keystoreDirs[0] ?? '', 'key.json');
+  cpSync(keyFile, imported);
+  const lines: string[] = [];
+  const print = (line: string) => void lines.push(line);
+  await handOver({ ...node.machine, print, readLease: async () => makeLease() }, { keyFiles: [] });
+  expect([keyFile, imported].map(existsSync)).toEqual([false, true]);
+  expect(lines).not.toContain(enrolmentAdvice);
+});
 
 test("a daemon's lost link is reported, and its key in that place is refused", async () => {
   const { dir, machine, write, setCommand } = createFakeMachine(() => ({
