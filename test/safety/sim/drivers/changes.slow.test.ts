@@ -218,8 +218,11 @@ test.each([
     await operator.toggleKey(0);
     await settle(deployment);
     await expectKeysToVote(operator, deployment);
-    if (cutOffMs > 0)
-      world.beforeState('Reinstate', () => world.injectFault(holder.id, 'cutAws', cutOffMs));
+    // The holder loses AWS before it can read the new term, so it signs on.
+    world.writeListeners.push(({ before, after }) => {
+      const isTermTaken = before?.['phase']?.S === 'HELD' && after?.['phase']?.S === 'FENCING';
+      if (isTermTaken && cutOffMs > 0) world.injectFault(holder.id, 'cutAws', cutOffMs);
+    });
     await operator.toggleKey(0);
     await expect(exportKey()).rejects.toMatchObject({ code: 'HolderSigns' });
     await advance(world, Math.max(0, cutOffMs - 60_000));
