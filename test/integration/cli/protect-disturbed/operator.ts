@@ -58,6 +58,8 @@ export class Operator {
     if (unreached) return [unreached, 'elsewhere'];
     if (/names/i.test(question)) return [names.join(' '), names.toReversed().join(' ')];
     if (/one.*two/.test(question)) return [this.#isAlone ? 'one' : 'two', 'three'];
+    // Protect asks this if it could not check the instance for local disks.
+    if (question.includes('ec2, redfish')) return ['ec2', 'ec3'];
     if (question.includes('in offline storage')) {
       if (!this.#hasStored()) this.#store();
       return [this.#hasStored() ? 'y' : 'n', 'n'];
