@@ -39,14 +39,20 @@ const localstack = ['test/infra/localstack/*.slow.test.ts'];
 /** These replay recordings from a folder outside the repository. */
 const withoutRecordings = process.env['BATON_REPLIES'] ? [] : ['test/system/replies/**'];
 
-const quiet = { setupFiles: ['test/support/quiet-log.ts'], testTimeout: 120_000 };
+/** These limits only end a test that hangs. A busy machine must not reach them. */
+const patient = {
+  testTimeout: 600_000,
+  hookTimeout: 600_000,
+  expect: { poll: { timeout: 120_000 } },
+};
+const quiet = { ...patient, setupFiles: ['test/support/quiet-log.ts'] };
 // Sharing the loaded modules between files halves the time, so no test may leave state in a module.
 const shared = {
   ...quiet,
   isolate: false,
   setupFiles: [...quiet.setupFiles, 'test/support/stack-traces.ts'],
 };
-const slow = { ...quiet, testTimeout: 300_000, hookTimeout: 300_000 };
+const slow = { ...quiet, testTimeout: 900_000, hookTimeout: 900_000 };
 
 // CONTRIBUTING.md says which npm script runs which tests, and when to use it.
 export default defineConfig({
@@ -86,7 +92,7 @@ export default defineConfig({
       },
       { test: { name: 'long', include: long, exclude: fleet, ...slow } },
       { test: { name: 'redfish', include: redfish, ...slow } },
-      { test: { name: 'localstack', include: localstack, ...slow, hookTimeout: 900_000 } },
+      { test: { name: 'localstack', include: localstack, ...slow } },
       { test: { name: 'fleet', include: fleet, sequence: { groupOrder: 1 }, ...slow } },
       {
         test: {
@@ -104,8 +110,8 @@ export default defineConfig({
         test: {
           name: 'prometheus',
           include: ['test/**/*.prometheus.test.ts'],
-          expect: { poll: { timeout: 90_000, interval: 250 } },
           ...slow,
+          expect: { poll: { timeout: 90_000, interval: 250 } },
         },
       },
       // Installs Baton outside the checkout; needs the npm registry, zsh and fish.
