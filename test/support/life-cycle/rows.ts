@@ -39,3 +39,13 @@ export const rows = {
 
 export type RowName = keyof typeof rows;
 export const rowNames = Object.keys(rows) as RowName[];
+
+/** The client that a chain's rows must run on the rig. Null stands for a fake. */
+export const realClients: Readonly<Record<Row['chain'], string | null>> = {
+  cometbft: 'CometBFT',
+  ethereum: 'Prysm',
+  solana: 'agave',
+  near: null,
+  polkadot: null,
+  lightning: 'lnd',
+};

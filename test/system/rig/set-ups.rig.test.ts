@@ -3,7 +3,6 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { root } from '../../../adapters/os/installation.ts';
-import { recordResult } from '../../support/life-cycle/results.ts';
 import { rowNames } from '../../support/life-cycle/rows.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { ensureVenv } from '../../infra/deploy/tools.ts';
@@ -32,7 +31,7 @@ const selected = rowNames.filter((name) => name === (process.env['BATON_ROW'] ??
 
 test.each(selected)('the life of %s', async (row) => {
   expect(findMissingRequirement()).toBeNull();
-  const { build, runsContainers, lacksRealClient } = rigRows[row];
+  const { build, runsContainers } = rigRows[row];
   const installation = process.env['BATON_RIG_PREFIX'] ?? installPackage();
   await build(installation);
   await ensureVenv(root, console.error);
@@ -44,6 +43,5 @@ test.each(selected)('the life of %s', async (row) => {
     timeoutMs: rowMs,
     logFolder,
   }).catch((error: unknown) => [String(error)]);
-  if (process.env['BATON_RECORD'] && !lacksRealClient) recordResult(row, faults.length === 0);
   expect(faults, `see ${logFolder}`).toEqual([]);
 });
