@@ -11,6 +11,8 @@ const failover = ['test/safety/sim/tests/failover.test.ts'];
 
 /** These replace the logger, the clock or a module for the whole process, so each needs its own. */
 const isolated = [
+  'chains/solana/node/transfer.integration.test.ts',
+  'test/integration/node/systemd-again.test.ts',
   'test/integration/accounts/node-add.test.ts',
   'test/safety/fuzz/fuzz.test.ts',
   'test/safety/sim/**/*.test.ts',

@@ -15,6 +15,7 @@ interface Sleeper {
 /** A virtual clock: when every task is waiting, time jumps to the next sleeper. */
 export class VirtualClock implements Clock {
   #now = 0;
+  /** In the order in which they wake. */
   #sleepers: Sleeper[] = [];
 
   epochMs(): EpochMs {
@@ -31,28 +32,29 @@ export class VirtualClock implements Clock {
         reject(new Error('aborted', { cause: signal.reason }));
         return;
       }
-      const sleeper = { at: this.#now + length, wake: resolve };
-      this.#sleepers.push(sleeper);
-      signal?.addEventListener(
-        'abort',
-        () => {
-          this.#sleepers = this.#sleepers.filter((item) => item !== sleeper);
-          reject(new Error('aborted', { cause: signal.reason }));
-        },
-        { once: true },
-      );
+      const abort = (): void => {
+        this.#sleepers = this.#sleepers.filter((sleeper) => sleeper.wake !== wake);
+        reject(new Error('aborted', { cause: signal?.reason }));
+      };
+      const wake = (): void => {
+        signal?.removeEventListener('abort', abort);
+        resolve();
+      };
+      this.#schedule(length, wake);
+      signal?.addEventListener('abort', abort, { once: true });
     });
   }
 
   timeout(length: DurationMs): AbortSignal {
     const controller = new AbortController();
-    this.#sleepers.push({
-      at: this.#now + length,
-      wake: () => {
-        controller.abort(new DOMException('timed out', 'TimeoutError'));
-      },
-    });
+    this.#schedule(length, () => controller.abort(new DOMException('timed out', 'TimeoutError')));
     return controller.signal;
+  }
+
+  #schedule(length: DurationMs, wake: () => void): void {
+    const at = this.#now + length;
+    const previous = this.#sleepers.findLastIndex((sleeper) => sleeper.at <= at);
+    this.#sleepers.splice(previous + 1, 0, { at, wake });
   }
 
   /** Runs `work` to completion, jumping to the next sleeper whenever the event loop is idle. */
@@ -69,10 +71,10 @@ export class VirtualClock implements Clock {
         });
       }
       if (settled) return done;
-      const next = this.#sleepers.toSorted((a, b) => a.at - b.at)[0];
+      const [next] = this.#sleepers;
       if (!next) continue;
       if (next.at > limitMs) throw new Error(`nothing ended within ${limitMs} ms of virtual time`);
-      this.#sleepers = this.#sleepers.filter((sleeper) => sleeper !== next);
+      this.#sleepers.shift();
       this.#now = Math.max(this.#now, next.at);
       next.wake();
     }

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { formatDistress } from '../../../core/guard/distress.ts';
 import { timing } from '../../../core/safety/timing.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeBeaconState, serveBeacon } from '../../../test/support/chains/beacon.ts';
 import {
   chainRoot,
@@ -22,13 +21,18 @@ import { node } from '../config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
 import { hasImportedKeys } from './import-record.ts';
 import type { EthereumWatermark } from '../protocol/watermark.ts';
+import { clock, useVirtualTime } from '../../../test/support/virtual-time.ts';
+import { loadBls } from '../keys/bls.ts';
 
 /**
  * The driver against a faulty client. It reports a demotion only if no key can come back, and
  * reports no watermark that the client did not export.
  */
 
+useVirtualTime();
 useEthereumFolder();
+// Virtual time would run on while the library loads.
+await loadBls();
 
 const [first, second] = publicKeys;
 const signal = new AbortController().signal;
@@ -72,7 +76,7 @@ const createDriver = (
       timing: timing.parse({ stopMs: options.stopMs ?? 7_000, leaseMs: 20_000 }),
     },
     state: new StateFile(join(folder, 's', 'watermark.json')),
-    clock: systemClock,
+    clock,
     systemctl: client.unit,
   });
 

@@ -1,7 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../../test/support/core.ts';
 import { makeInvocation, makeLaunch } from '../../../test/support/guard/launch.ts';
 import { carryTwice, makeTransferContext } from '../../../test/support/chains/transfer.ts';
@@ -9,6 +8,9 @@ import { buildTower, buildVoteHistory } from '../../../test/system/chains/fakes/
 import { SolanaHarness, slotMs } from '../../../test/system/chains/solana.ts';
 import { votesFile } from './saved-votes.ts';
 import { transfer } from './transfer.ts';
+import { clock, useVirtualTime } from '../../../test/support/virtual-time.ts';
+
+useVirtualTime();
 
 let harness: SolanaHarness;
 beforeEach(() => {
@@ -66,7 +68,7 @@ describe.each([
     const { driver, context, file, ledgerFile, handOver } = await setUp();
     const planned = await handOver();
     const floor = harness.floor(40);
-    harness.cluster.run(systemClock, slotMs);
+    harness.cluster.run(clock, slotMs);
     await harness.activate(driver, { term: t(1), floor });
     await harness.more('amber', 3);
     expect(harness.cluster.votes[0]?.slot).toBeGreaterThan(floor.slot);

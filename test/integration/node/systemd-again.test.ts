@@ -10,12 +10,14 @@ import { timing } from '../../../core/safety/timing.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { wording } from '../../support/message-matchers.ts';
 import { NodeUnits } from '../../support/systemd/node-units.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
+import { clock, useVirtualTime } from '../../support/virtual-time.ts';
 
 /**
  * A generic daemon that signed in this term before its guard restarted: it waits, and then starts
  * above every duty that it may have signed.
  */
+
+useVirtualTime();
 
 let root = '';
 beforeEach(() => {
@@ -57,7 +59,7 @@ const createDriver = (
       timing: timing.parse({}),
     },
     state: new StateFile(join(root, 'state', 'watermark.json')),
-    clock: systemClock,
+    clock,
     systemctl: units,
     containerUid: async () => containerUid,
   });
@@ -90,7 +92,7 @@ test.runIf(ownUid === 0).each([
 test('waits for the configured time, but not at the start of a term', async () => {
   const { driver, units } = createDriver(600);
   const starting = driver.activate(makeActivation(true), never);
-  await systemClock.sleep(durationMs(300));
+  await clock.sleep(durationMs(300));
   expect([units.starts, existsSync(join(keyDir(), 'key'))]).toEqual([0, false]);
   await starting;
   expect(units.starts).toBe(1);
@@ -116,7 +118,7 @@ test('starts nothing if the gate closes during the wait', async () => {
   const { driver, units } = createDriver(3_600_000);
   const starting = driver.activate(makeActivation(true), never);
   starting.catch(() => undefined);
-  await systemClock.sleep(durationMs(100));
+  await clock.sleep(durationMs(100));
   driver.closeGate();
   await expect(starting).rejects.toThrow(wording());
   expect(units.starts).toBe(0);

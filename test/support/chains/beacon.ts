@@ -1,4 +1,5 @@
 import { createServer, type ServerResponse } from 'node:http';
+import { text } from 'node:stream/consumers';
 import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
@@ -246,9 +247,7 @@ export const serveBeacon = async (
       world.answer(response);
       return;
     }
-    const chunks: Buffer[] = [];
-    request.on('data', (chunk: Buffer) => chunks.push(chunk));
-    request.on('end', () => {
+    const respond = (body: string): void => {
       const url = new URL(request.url ?? '/', 'http://x');
       if (url.pathname === '/eth/v1/node/health') {
         response.writeHead(world.health).end();
@@ -257,12 +256,13 @@ export const serveBeacon = async (
       const reply =
         world.broken !== null && url.pathname.includes(world.broken)
           ? { data: 'nonsense' }
-          : buildReply(world, url, Buffer.concat(chunks).toString());
+          : buildReply(world, url, body);
       const status = reply === null ? 404 : 200;
       response
         .writeHead(status, { 'content-type': 'application/json' })
         .end(JSON.stringify(reply ?? { code: 404, message: 'not found' }));
-    });
+    };
+    text(request).then(respond, () => response.destroy());
   });
   return { url: await listen(server), close: () => closeServer(server) };
 };

@@ -1,13 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { durationMs } from '../../../core/safety/time.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import type { NodeDeps } from '../../../chains/shared/node/node.ts';
 import type { Activation, Driver } from '../../../chains/interface/node/driver.ts';
 import { NodeUnits } from '../../support/systemd/node-units.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
-import type { SwitchFacts } from './facts.ts';
+import { clock, sandboxFolder } from '../../support/virtual-time.ts';
 
 /** One duty, as the server saw it. */
 export interface Done {
@@ -16,14 +13,19 @@ export interface Done {
   readonly at: number;
 }
 
-/** Two nodes on a fake protocol server, for any chain. */
-export abstract class ChainHarness {
-  readonly root: string;
-  readonly never = new AbortController().signal;
+export interface SwitchFacts {
+  readonly conflicts: number;
+  /** Slots or blocks between the last duty of the old holder and the first of the new one. */
+  readonly gap: number;
+  readonly newHolder: string;
+  /** The first duty of the new holder. */
+  readonly first: number;
+}
 
-  constructor(prefix: string) {
-    this.root = mkdtempSync(join(tmpdir(), prefix));
-  }
+/** Two nodes on a fake protocol server, for any chain. Its tests call `useVirtualTime`. */
+export abstract class ChainHarness {
+  readonly root = sandboxFolder;
+  readonly never = new AbortController().signal;
 
   abstract key(): Buffer;
   /** Every duty, in order. */
@@ -31,7 +33,7 @@ export abstract class ChainHarness {
   /** Duties that two nodes both performed, or that contradict earlier ones. */
   abstract conflicts(): number;
   abstract head(): number;
-  protected abstract end(): Promise<void>;
+  abstract close(): Promise<void>;
 
   /** What every driver needs from its machine. `home` is the node's folder. */
   protected nodeDeps(home: string, unit: string, units: NodeUnits, stopMs: number): NodeDeps {
@@ -39,7 +41,7 @@ export abstract class ChainHarness {
       unit,
       stopMs: durationMs(stopMs),
       paths: { keyDir: join(home, 'run'), stateDir: join(home, 'state') },
-      clock: systemClock,
+      clock,
       units,
       run: runCommand,
       clearWatermark: () => undefined,
@@ -65,8 +67,8 @@ export abstract class ChainHarness {
   }
 
   async until(is: () => boolean, timeoutMs = 20_000): Promise<void> {
-    const ending = systemClock.timeout(durationMs(timeoutMs));
-    while (!is()) await systemClock.sleep(durationMs(10), ending);
+    const ending = clock.timeout(durationMs(timeoutMs));
+    while (!is()) await clock.sleep(durationMs(10), ending);
   }
 
   /** Waits for `count` new duties of a node. */
@@ -86,11 +88,6 @@ export abstract class ChainHarness {
       first,
       newHolder: done.at(-1)?.node ?? '',
     };
-  }
-
-  async close(): Promise<void> {
-    await this.end();
-    rmSync(this.root, { recursive: true, force: true });
   }
 }
 

@@ -4,29 +4,25 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { base58, fromBase58 } from '../../../chains/shared/keys/base58.ts';
 import type { Driver } from '../../../chains/interface/node/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
-import { NearHarness, nearFacts } from './near.ts';
-import { expectSafeSwitches } from './expect-facts.ts';
+import { NearHarness, createPair, blockMs } from './near.ts';
+import { testScenarios } from './scenarios.ts';
+import { clock, useVirtualTime } from '../../support/virtual-time.ts';
 
 /** The NEAR driver against a chain that detects two producers. */
+
+useVirtualTime();
 
 let harness: NearHarness;
 beforeEach(() => {
   harness = new NearHarness();
-  harness.chain.run(systemClock, 20);
+  harness.chain.run(clock, blockMs);
 });
 afterEach(() => harness.close());
 
 const low = { kind: 'slot', slot: 0 } as const;
 
-test(
-  'planned switch, crash, power cut, old home and their controls',
-  { timeout: 120_000 },
-  async () => {
-    expectSafeSwitches(await nearFacts());
-  },
-);
+testScenarios(() => createPair(harness));
 
 describe('activation', () => {
   test('writes the key for its owner only and sends SIGHUP, and neard confirms its role', async () => {
@@ -45,7 +41,7 @@ describe('activation', () => {
       false,
     ]);
   });
-  test('a neard that misses SIGHUP is restarted', { timeout: 60_000 }, async () => {
+  test('a neard that misses SIGHUP is restarted', async () => {
     const { driver, stand, units } = await harness.side('amber');
     stand.deaf = true;
     await harness.activate(driver);
@@ -57,6 +53,13 @@ describe('activation', () => {
     await harness.activate(driver, { floor });
     await harness.more('birch', 1);
     expect(harness.chain.produced.at(0)?.height).toBeGreaterThan(floor.slot);
+  });
+  test('in a resumed term, no height is signed that may have been signed before', async () => {
+    const { driver } = await harness.side('amber');
+    const head = harness.chain.height;
+    await harness.activate(driver, { isResumed: true });
+    await harness.more('amber', 1);
+    expect(harness.chain.produced.at(0)?.height).toBeGreaterThan(head + 30);
   });
   const otherSeed = Buffer.alloc(32, 7);
   const otherPublic = getRawPublicKey(toPrivateKey(otherSeed));
@@ -111,7 +114,7 @@ describe('activation', () => {
     const { driver, stand, keyDir } = await harness.side('amber');
     stand.syncing = true;
     const activating = harness.activate(driver);
-    setTimeout(() => driver.closeGate(), 300);
+    void clock.sleep(durationMs(300)).then(() => driver.closeGate());
     await expect(activating).rejects.toThrow('the gate closed before the activation finished');
     expect(existsSync(join(keyDir, 'validator_key.json'))).toBe(false);
   });
@@ -211,7 +214,7 @@ describe('planned work', () => {
     await driver.start();
     expect(stand.signer).not.toBe(null);
     const { starts } = units;
-    await systemClock.sleep(durationMs(1_300));
+    await clock.sleep(durationMs(1_300));
     expect([stand.up, units.starts, stand.config.expected_shutdown]).toEqual([true, starts, null]);
   });
   test('changes nothing without a long enough window, and can be cancelled', async () => {

@@ -3,18 +3,16 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { NearNode } from '../../../chains/near/config.ts';
 import { NearDriver } from '../../../chains/near/node/driver.ts';
-import { FakeNear, fakedClient, type FakeNearNode } from './fakes/near/server.ts';
+import { FakeNear, type FakeNearNode } from './fakes/near/server.ts';
 import type { NodeUnits } from '../../support/systemd/node-units.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { loseContent } from '../../../local/node/tmpfs.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
-import type { ChainFacts } from './facts.ts';
-import { runScenarios, type NodePair } from './scenarios.ts';
+import type { NodePair } from './scenarios.ts';
 
 /** Two neards of one pool on a fake protocol server, each under its own driver. */
 
 const unit = 'neard.service';
-const blockMs = 20;
+export const blockMs = 20;
 
 export interface NearSide {
   readonly stand: FakeNearNode;
@@ -22,17 +20,11 @@ export interface NearSide {
   readonly driver: NearDriver;
   /** The driver of a new guard on this node. */
   boot(): NearDriver;
-  /** Updates the RPC URL, because a restarted fake has a new port. */
-  follow(): void;
   readonly keyDir: string;
 }
 
 export class NearHarness extends ChainHarness {
   readonly chain = new FakeNear();
-
-  constructor() {
-    super('near-');
-  }
 
   key(): Buffer {
     return Buffer.from(JSON.stringify(this.chain.key));
@@ -53,15 +45,12 @@ export class NearHarness extends ChainHarness {
       home,
       rpc: stand.url,
     };
-    const follow = (): void => {
-      node.rpc = stand.url;
-    };
     const units = createUnits(unit, stand, node);
     units.settings['User'] = userInfo().username;
     const deps = this.nodeDeps(home, unit, units, options.stopMs ?? 3_000);
     const boot = (): NearDriver =>
       new NearDriver({ ...deps, chain: node, hangUp: () => stand.hangUp() });
-    return { stand, units, driver: boot(), boot, follow, keyDir };
+    return { stand, units, driver: boot(), boot, keyDir };
   }
 
   protected done(): readonly Done[] {
@@ -76,7 +65,7 @@ export class NearHarness extends ChainHarness {
     return this.chain.height;
   }
 
-  protected end(): Promise<void> {
+  close(): Promise<void> {
     return this.chain.close();
   }
 }
@@ -88,6 +77,7 @@ const toPair = (harness: NearHarness, amber: NearSide, birch: NearSide): NodePai
   unit,
   chain: { kind: 'near', chainId: 'mainnet', accountId: harness.chain.account },
   margin: 2,
+  maxPlannedGap: 20,
   // Twenty blocks, of the thirty that the driver allows for.
   lostDuties: 20,
   movePlanned: async () => {
@@ -108,16 +98,8 @@ const toPair = (harness: NearHarness, amber: NearSide, birch: NearSide): NodePai
   },
 });
 
-const createPair = async (harness: NearHarness): Promise<NodePair> => {
+export const createPair = async (harness: NearHarness): Promise<NodePair> => {
   const amber = await harness.side('amber');
   const birch = await harness.side('birch');
-  harness.chain.run(systemClock, blockMs);
   return toPair(harness, amber, birch);
 };
-
-/** Takes about ten seconds. */
-export const nearFacts = async (): Promise<ChainFacts> => ({
-  chain: 'near',
-  against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
-  ...(await runScenarios(() => new NearHarness(), createPair)),
-});

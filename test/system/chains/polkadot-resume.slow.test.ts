@@ -1,40 +1,36 @@
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
 import { createPolkadotDriver } from '../../../chains/polkadot/node/driver.ts';
 import { type RpcCall, callRpc } from '../../../chains/shared/rpc/rpc.ts';
 import { UnitMonitor } from '../../../chains/shared/node/unit-monitor.ts';
 import { term } from '../../../core/safety/ids.ts';
-import { durationMs, epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
+import { durationMs, epochMs } from '../../../core/safety/time.ts';
 import { type FakePolkadotNode, createSessionKeys } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from '../../support/systemd/node-units.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { createUnits } from './harness.ts';
-import { PolkadotHarness } from './polkadot.ts';
+import { PolkadotHarness, blockMs } from './polkadot.ts';
 import type { Driver } from '../../../chains/interface/node/driver.ts';
 import { toPlainLaunch } from '../../support/guard/plain-launch.ts';
+import { clock, useVirtualTime } from '../../support/virtual-time.ts';
 
 /**
  * A machine that loses power and returns in the same term, and one whose guard was never activated.
  */
 
+useVirtualTime();
+
 let harness: PolkadotHarness;
 beforeEach(() => {
   harness = new PolkadotHarness();
-  harness.chain.run(systemClock, 20);
+  harness.chain.run(clock, blockMs);
 });
 afterEach(() => harness.close());
 
 const floor = { kind: 'slot', slot: 0 } as const;
 
-/** A clock that makes waits a hundred times shorter. */
-const fast: Clock = {
-  epochMs: () => systemClock.epochMs(),
-  monotonicMs: () => monotonicMs(systemClock.monotonicMs() * 100),
-  sleep: (length, signal) => systemClock.sleep(length, signal),
-  timeout: (length) => systemClock.timeout(length),
-};
+const twoMinutes = durationMs(120_000);
 
 interface GuardRun {
   readonly driver: Driver;
@@ -61,7 +57,6 @@ const boot = (
   options: {
     name?: string;
     witness?: string;
-    clock?: Clock;
     execStart?: string;
     stand?: FakePolkadotNode;
   } = {},
@@ -89,7 +84,7 @@ const boot = (
     unit: 'polkadot.service',
     stopMs: durationMs(1_000),
     paths: { keyDir, stateDir: join(harness.root, name, 'state') },
-    clock: options.clock ?? systemClock,
+    clock,
     units,
     run: runCommand,
     clearWatermark: () => undefined,
@@ -127,7 +122,7 @@ describe('a node that voted in this term before a power cut', () => {
     'with %s, waits for finality after each stop, also under the same guard',
     async (mode) => {
       const url = await witness();
-      const { driver, units } = boot(mode, { clock: fast, witness: url });
+      const { driver, units } = boot(mode, { witness: url });
       await units.start('polkadot.service');
       for (let stops = 0; stops < 2; stops += 1) {
         frozen = null;
@@ -142,7 +137,7 @@ describe('a node that voted in this term before a power cut', () => {
     },
   );
   test('never votes while finality is stalled, however often it is activated', async () => {
-    const { driver, stand, units } = boot('insert-key', { clock: fast });
+    const { driver, stand, units } = boot('insert-key');
     await units.start('polkadot.service');
     await freeze(stand.url);
     for (const tries of [1, 2, 3]) {
@@ -158,7 +153,7 @@ describe('a node that voted in this term before a power cut', () => {
   });
   test('with distinct keys, stays down until another node shows that finality has passed', async () => {
     const url = await witness();
-    const { driver, stand, units } = boot('distinct-keys', { clock: fast, witness: url });
+    const { driver, stand, units } = boot('distinct-keys', { witness: url });
     await driver.demote(harness.never);
     await freeze(url);
     await expect(harness.activate(driver, { floor, isResumed: true })).rejects.toThrow(
@@ -170,13 +165,13 @@ describe('a node that voted in this term before a power cut', () => {
     expect(stand.up).toBe(true);
   });
   test('without a witness, waits two minutes', async () => {
-    const { driver, stand, units } = boot('distinct-keys', { clock: fast });
+    const { driver, stand, units } = boot('distinct-keys');
     await driver.demote(harness.never);
     await expect(harness.activate(driver, { floor, isResumed: true })).rejects.toThrow(
       'stays down for',
     );
     expect([stand.up, units.starts]).toEqual([false, 0]);
-    await systemClock.sleep(durationMs(1_200));
+    await clock.sleep(twoMinutes);
     await harness.activate(driver, { floor, isResumed: true });
     expect(stand.up).toBe(true);
   });
@@ -194,7 +189,7 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     expect(firstDuty()).toBeGreaterThan(floor.slot);
   });
   test('stays down while the witness does not respond', async () => {
-    const { driver, units } = boot('distinct-keys', { clock: fast, witness: 'http://127.0.0.1:9' });
+    const { driver, units } = boot('distinct-keys', { witness: 'http://127.0.0.1:9' });
     await driver.demote(harness.never);
     await expect(
       harness.activate(driver, { floor: harness.floor(1), isResumed: false }),
@@ -202,25 +197,25 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     expect(units.starts).toBe(0);
   });
   test('without a witness, waits from the start of the term, not of the guard', async () => {
-    const { driver, units } = boot('distinct-keys', { clock: fast });
+    const { driver, units } = boot('distinct-keys');
     await driver.demote(harness.never);
-    await systemClock.sleep(durationMs(1_300));
+    await clock.sleep(durationMs(twoMinutes + 10_000));
     const activation = { key: harness.key(), floor: harness.floor(10), isResumed: false };
     await expect(driver.activate(activation, harness.never)).rejects.toThrow('stays down for');
     expect(units.starts).toBe(0);
-    await systemClock.sleep(durationMs(1_200));
+    await clock.sleep(twoMinutes);
     await harness.until(() => harness.chain.height > activation.floor.slot);
     await driver.activate(activation, harness.never);
     await harness.more('amber', 1);
     expect(firstDuty()).toBeGreaterThan(activation.floor.slot);
   });
   test('without a witness, waits again if the chain is still below the starting watermark', async () => {
-    const { driver, stand, units } = boot('distinct-keys', { clock: fast });
+    const { driver, stand, units } = boot('distinct-keys');
     await driver.demote(harness.never);
     const activate = (): Promise<void> =>
       harness.activate(driver, { floor: { kind: 'slot', slot: 1e6 } });
     await expect(activate()).rejects.toThrow('stays down for');
-    await systemClock.sleep(durationMs(1_200));
+    await clock.sleep(twoMinutes);
     await activate();
     expect((await driver.health(true, harness.never)).stalled).toBe(true);
     await driver.demote(harness.never);
@@ -231,19 +226,16 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     [1e6, true],
     [0, false],
   ])('an adopted node with the starting watermark %i must stop: %s', async (slot, mustStop) => {
-    const { driver, units } = boot('distinct-keys', { clock: fast });
+    const { driver, units } = boot('distinct-keys');
     await units.start('polkadot.service');
     await harness.until(() => harness.chain.height > 0);
-    const { run } = await new UnitMonitor(units, 'polkadot.service', fast).read();
+    const { run } = await new UnitMonitor(units, 'polkadot.service', clock).read();
     driver.inherit?.({ kind: 'signing', term: term.parse(2), run });
     driver.onAdopted?.({ kind: 'slot', slot });
     expect((await driver.health(true, harness.never)).stalled === true).toBe(mustStop);
   });
   test('is stopped until the starting watermark has passed, if systemd started it at boot', async () => {
-    const { driver, stand, units } = boot('distinct-keys', {
-      clock: fast,
-      witness: await witness(),
-    });
+    const { driver, stand, units } = boot('distinct-keys', { witness: await witness() });
     await driver.demote(harness.never);
     await units.start('polkadot.service');
     await expect(
@@ -298,10 +290,12 @@ describe('a node that is down when its guard starts, and was never activated', (
       await before.driver.demote(harness.never);
       expect(before.stand.up).toBe(true);
       await before.stand.stop();
-      const nextDay = { ...fast, epochMs: () => epochMs(systemClock.epochMs() + 86_400_000) };
+      if (how === 'by a witness') {
+        vi.spyOn(clock, 'epochMs').mockReturnValue(epochMs(clock.epochMs() + 86_400_000));
+      }
       const life = boot('distinct-keys', {
         name: 'birch',
-        ...(how === 'by a witness' ? { witness: await witness(), clock: nextDay } : {}),
+        ...(how === 'by a witness' ? { witness: await witness() } : {}),
       });
       await life.driver.demote(harness.never);
       await startIfAllowed(life);

@@ -5,32 +5,27 @@ import { polkadotHandOver } from '../../../chains/polkadot/node/hand-over.ts';
 import { rules } from '../../../chains/polkadot/rules.ts';
 import { callRpc } from '../../../chains/shared/rpc/rpc.ts';
 import { createSessionKeys } from './fakes/polkadot/server.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
-import { PolkadotHarness, polkadotFacts } from './polkadot.ts';
-import { expectSafeSwitches } from './expect-facts.ts';
+import { PolkadotHarness, createPair, blockMs } from './polkadot.ts';
+import { testScenarios } from './scenarios.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { clock, useVirtualTime } from '../../support/virtual-time.ts';
 
 /** The Polkadot driver in both modes, against a chain that detects one key on two nodes. */
+
+useVirtualTime();
 
 let harness: PolkadotHarness;
 beforeEach(() => {
   harness = new PolkadotHarness();
-  harness.chain.run(systemClock, 20);
+  harness.chain.run(clock, blockMs);
 });
 afterEach(() => harness.close());
 
 const low = { kind: 'slot', slot: 0 } as const;
 const nothing = Buffer.from('{}');
 
-test(
-  'planned switch, crash, power cut, old home and their controls',
-  { timeout: 120_000 },
-  async () => {
-    const facts = await polkadotFacts();
-    expectSafeSwitches(facts);
-    expect(facts.planned.gap).toBe(0);
-  },
-);
+testScenarios((isPlanned) => createPair(harness, isPlanned));
 
 describe('distinct keys', () => {
   test('a holder reports that it lacks the active keys, until the chain has activated its own', async () => {
@@ -141,7 +136,7 @@ test.each([
       paths: { keyDir: side.keyDir, stateDir: join(harness.root, name, 'state') },
     };
     if (!isUp) await side.stand.stop();
-    const warning = await polkadotHandOver.beforeStop?.(config, systemClock);
+    const warning = await polkadotHandOver.beforeStop?.(config, clock);
     await side.stand.stop();
     expect([warning === null, await harness.mayStart(side.boot())]).toEqual([isUp, mayStart]);
   },
@@ -234,7 +229,7 @@ describe('insert-key', () => {
     stand.deaf = true;
     await expect(harness.activate(driver)).rejects.toThrow('the node did not store the keys in');
     const activating = harness.activate(driver, { floor: harness.floor(1_000_000) });
-    setTimeout(() => driver.closeGate(), 300);
+    void clock.sleep(durationMs(300)).then(() => driver.closeGate());
     await expect(activating).rejects.toThrow('the gate closed before the activation finished');
   });
   test('unexpected keys are removed with the process and reported, and so are lost keys', async () => {

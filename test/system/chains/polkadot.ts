@@ -4,24 +4,21 @@ import { createPolkadotDriver } from '../../../chains/polkadot/node/driver.ts';
 import {
   FakePolkadot,
   createSessionKeys,
-  fakedClient,
   listKeys,
   type FakePolkadotNode,
   type SessionKeys,
 } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from '../../support/systemd/node-units.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { loseContent } from '../../../local/node/tmpfs.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
-import type { ChainFacts } from './facts.ts';
-import { runScenarios, type NodePair } from './scenarios.ts';
+import type { NodePair } from './scenarios.ts';
 import type { Driver } from '../../../chains/interface/node/driver.ts';
 import { toPlainLaunch } from '../../support/guard/plain-launch.ts';
 
 /** Two nodes of one stash on a fake protocol server, each under its own driver, in both modes. */
 
 const unit = 'polkadot.service';
-const blockMs = 20;
+export const blockMs = 20;
 
 export interface PolkadotSide {
   readonly stand: FakePolkadotNode;
@@ -37,10 +34,6 @@ export class PolkadotHarness extends ChainHarness {
   /** The shared keys with insert-key, or else amber's. */
   readonly keys = createSessionKeys('amber');
   readonly chain = new FakePolkadot(this.keys);
-
-  constructor() {
-    super('dot-');
-  }
 
   key(keys = this.keys): Buffer {
     return Buffer.from(JSON.stringify({ keys: listKeys(keys) }));
@@ -95,7 +88,7 @@ export class PolkadotHarness extends ChainHarness {
     return this.chain.height;
   }
 
-  protected end(): Promise<void> {
+  close(): Promise<void> {
     return this.chain.close();
   }
 }
@@ -113,6 +106,7 @@ const toPair = (harness: PolkadotHarness, amber: PolkadotSide, birch: PolkadotSi
     patience: 3,
   },
   margin: 10,
+  maxPlannedGap: 0,
   // Up to six blocks, of the ten that the driver allows for.
   lostDuties: 1,
   movePlanned: async () => {
@@ -138,17 +132,12 @@ const toPair = (harness: PolkadotHarness, amber: PolkadotSide, birch: PolkadotSi
 });
 
 /** The planned move uses distinct keys and the other scenarios move one key, to cover both modes. */
-const createPair = async (harness: PolkadotHarness, isPlanned: boolean): Promise<NodePair> => {
+export const createPair = async (
+  harness: PolkadotHarness,
+  isPlanned: boolean,
+): Promise<NodePair> => {
   const mode = isPlanned ? 'distinct-keys' : 'insert-key';
   const amber = await harness.side('amber', { mode });
   const birch = await harness.side('birch', { mode });
-  harness.chain.run(systemClock, blockMs);
   return toPair(harness, amber, birch);
 };
-
-/** Takes about ten seconds. */
-export const polkadotFacts = async (): Promise<ChainFacts> => ({
-  chain: 'polkadot',
-  against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
-  ...(await runScenarios(() => new PolkadotHarness(), createPair)),
-});

@@ -1,18 +1,17 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { DrillResult } from '../../../cli/commands/drill/options.ts';
 import { runDrill } from '../../../cli/commands/drill/run.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import type { ChainFacts, ReturnFacts } from './facts.ts';
-import { nearFacts } from './near.ts';
-import { polkadotFacts } from './polkadot.ts';
-import { solanaFacts } from './solana.ts';
+import { root } from '../../../adapters/os/installation.ts';
+import { fakedClient as near } from './fakes/near/server.ts';
+import { fakedClient as polkadot } from './fakes/polkadot/server.ts';
+import { fakedClient as solana } from './fakes/solana/server.ts';
 
 /**
  * `npm run chains [-- --only near,solana]`: runs a planned switch, a crash and the negative control
- * for each chain, and reports the probe's observations and the new holder's first signature. On
- * fakes it also runs a power cut and the return of an old home, each with its own control. It
+ * for each chain. On fakes it runs the driver's tests, which add a power cut and an old home. It
  * prints what each chain was tested against. The last line is one JSON object, and the exit code is
  * 1 unless everything passed.
  */
@@ -36,29 +35,23 @@ const log = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
-const formatReturn = ({ conflicts, control }: ReturnFacts): string =>
-  `${conflicts} conflicts, ${control} without a guard`;
-
-const toRow = (facts: ChainFacts, unit: string): Row => {
-  const { chain, against, planned, crash, powerCut, oldHome, negative } = facts;
-  const { healthy, down, after } = crash.probe;
-  const probed = healthy === 'signing' && down === 'failing' && after === 'signing';
-  const above = crash.first > crash.floor;
+/** Runs the tests of a chain's driver, among which are those of scenarios.ts. */
+const runFake = (chain: string, fake: { client: string; version: string }): Row => {
+  const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
+  const args = [vitest, 'run', '--project', 'long', `test/system/chains/${chain}`];
+  const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: ['ignore', 2, 2] });
+  const result = status === 0 ? 'passed' : 'see the failed tests';
   return {
     chain,
-    against,
-    probe: `${healthy}, ${down}, ${after}`,
-    planned: `${planned.conflicts} conflicts, ${planned.gap} ${unit} between`,
-    crash: `${crash.conflicts} conflicts, ${crash.gap} ${unit} between`,
-    powerCut: formatReturn(powerCut),
-    oldHome: formatReturn(oldHome),
-    watermark: `floor ${crash.floor}, first ${crash.first}`,
-    negative: `${negative.conflicts} conflicts`,
-    good:
-      probed &&
-      above &&
-      [planned, crash, powerCut, oldHome].every(({ conflicts }) => conflicts === 0) &&
-      [negative.conflicts, powerCut.control, oldHome.control].every((count) => count > 0),
+    against: `stand-in for ${fake.client} ${fake.version}`,
+    probe: result,
+    planned: result,
+    crash: result,
+    powerCut: result,
+    oldHome: result,
+    watermark: result,
+    negative: result,
+    good: status === 0,
   };
 };
 
@@ -142,12 +135,9 @@ interface TeamReport {
 const chains: Readonly<Record<string, () => Promise<Row[]>>> = {
   cometbft: async () => [await cometbft()],
   ethereum,
-  solana: async () => [
-    toRow(await solanaFacts('tower'), 'slots of 10 ms'),
-    toRow(await solanaFacts('alpenglow'), 'slots of 10 ms'),
-  ],
-  near: async () => [toRow(await nearFacts(), 'blocks')],
-  polkadot: async () => [toRow(await polkadotFacts(), 'blocks')],
+  solana: async () => [runFake('solana', solana)],
+  near: async () => [runFake('near', near)],
+  polkadot: async () => [runFake('polkadot', polkadot)],
 };
 
 const columns = [

@@ -1,14 +1,15 @@
-import { systemClock } from '../../../adapters/os/clock.ts';
+import { expect, test } from 'vitest';
 import type { Driver } from '../../../chains/interface/node/driver.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { runFault } from '../../../local/fault-run.ts';
 import { t } from '../../support/core.ts';
-import type { ChainHarness } from './harness.ts';
-import { createProber, type ChainFacts, type ReturnFacts, type SwitchFacts } from './facts.ts';
+import type { ChainHarness, SwitchFacts } from './harness.ts';
+import { createProber } from './probing.ts';
+import { clock } from '../../support/virtual-time.ts';
 
 /** The scenarios that every simulated chain goes through. */
 
-/** Two nodes on a new chain. amber signs in term 1, and birch is its standby. */
+/** Two nodes on a new chain. amber will sign in term 1, and birch is its standby. */
 export interface NodePair {
   readonly bench: ChainHarness;
   readonly birch: {
@@ -24,6 +25,8 @@ export interface NodePair {
   readonly chain: ChainConfig;
   /** `policy.watermarkMargin`. */
   readonly margin: number;
+  /** How many duties a planned move may miss. */
+  readonly maxPlannedGap: number;
   /** How many of its last duties amber forgets in a power cut. */
   readonly lostDuties: number;
   movePlanned(): Promise<void>;
@@ -40,7 +43,7 @@ const breakUntilSigned = async (
   inject: () => Promise<unknown>,
 ): Promise<SwitchFacts> => {
   const { counts } = await runFault({
-    clock: systemClock,
+    clock,
     witness: {
       head: () => harness.head(),
       settle: () => harness.more(signer, 5),
@@ -53,31 +56,6 @@ const breakUntilSigned = async (
 
 const activateBirch = ({ bench: harness, birch }: NodePair, slot: number): Promise<unknown> =>
   harness.activate(birch.driver, { floor: { kind: 'slot', slot }, term: t(2) });
-
-const planned = (pair: NodePair): Promise<SwitchFacts> =>
-  breakUntilSigned(pair, 'birch', () => pair.movePlanned());
-
-const crash = async (pair: NodePair): Promise<ChainFacts['crash']> => {
-  const { bench: harness, amber, birch } = pair;
-  const observe = createProber(pair.chain);
-  const healthy = await observe(birch.stand.url, 'signing');
-  let down = healthy;
-  let floor = 0;
-  const facts = await breakUntilSigned(pair, 'birch', async () => {
-    await amber.stand.stop();
-    down = await observe(birch.stand.url, 'failing');
-    floor = harness.floor(pair.margin).slot;
-    await activateBirch(pair, floor);
-  });
-  const after = await observe(birch.stand.url, 'signing');
-  return { ...facts, floor, probe: { healthy, down, after } };
-};
-
-/** birch gets the key while amber still signs. */
-const negativeControl = async (pair: NodePair): Promise<ChainFacts['negative']> => {
-  const { conflicts } = await breakUntilSigned(pair, 'birch', () => activateBirch(pair, 0));
-  return { conflicts };
-};
 
 /** Takes amber down with less on its disk than it has signed. Returns its lease after the restart. */
 type Outage = (pair: NodePair) => Promise<{ term: number; slot: number; again: boolean }>;
@@ -119,37 +97,54 @@ const returnUnguarded = async (pair: NodePair, outage: Outage): Promise<void> =>
   await pair.startWithKey();
 };
 
-/** Runs each scenario on a new harness. `createPair` starts its nodes and its chain. */
-export const runScenarios = async <Harness extends ChainHarness>(
-  createHarness: () => Harness,
-  createPair: (harness: Harness, isPlanned: boolean) => Promise<NodePair>,
-): Promise<Omit<ChainFacts, 'chain' | 'against'>> => {
-  const withPair = async <T>(
-    scenario: (pair: NodePair) => Promise<T>,
-    isPlanned = false,
-  ): Promise<T> => {
-    const harness = createHarness();
-    try {
-      const pair = await createPair(harness, isPlanned);
-      await harness.activate(pair.amber.driver, { term: t(1) });
-      await harness.more('amber', 5);
-      return await scenario(pair);
-    } finally {
-      await harness.close();
-    }
+/** Declares the tests. `createPair` starts two nodes on the test's chain. */
+export const testScenarios = (createPair: (isPlanned: boolean) => Promise<NodePair>): void => {
+  const startPair = async ({ isPlanned = false } = {}): Promise<NodePair> => {
+    const pair = await createPair(isPlanned);
+    await pair.bench.activate(pair.amber.driver, { term: t(1) });
+    await pair.bench.more('amber', 5);
+    return pair;
   };
-  const countReturn = async (outage: Outage, restart: typeof returnGuarded): Promise<number> =>
-    (await withPair((pair) => breakUntilSigned(pair, 'amber', () => restart(pair, outage))))
-      .conflicts;
-  const withControl = async (outage: Outage): Promise<ReturnFacts> => ({
-    conflicts: await countReturn(outage, returnGuarded),
-    control: await countReturn(outage, returnUnguarded),
+
+  test('a planned move has no conflict, and misses few duties', async () => {
+    const pair = await startPair({ isPlanned: true });
+    const facts = await breakUntilSigned(pair, 'birch', () => pair.movePlanned());
+    expect(facts).toMatchObject({ conflicts: 0, newHolder: 'birch' });
+    expect(facts.gap).toBeLessThanOrEqual(pair.maxPlannedGap);
   });
-  return {
-    planned: await withPair(planned, true),
-    crash: await withPair(crash),
-    negative: await withPair(negativeControl),
-    powerCut: await withControl(powerCut),
-    oldHome: await withControl(oldHome),
-  };
+
+  test('the probe sees a crash, and the next holder signs above its starting watermark', async () => {
+    const pair = await startPair();
+    const observe = createProber(pair.chain);
+    const { url } = pair.birch.stand;
+    expect(await observe(url, 'signing')).toBe('signing');
+    await pair.amber.stand.stop();
+    expect(await observe(url, 'failing')).toBe('failing');
+    const { slot } = pair.bench.floor(pair.margin);
+    const facts = await breakUntilSigned(pair, 'birch', () => activateBirch(pair, slot));
+    expect(facts).toMatchObject({ conflicts: 0, newHolder: 'birch' });
+    expect(facts.first).toBeGreaterThan(slot);
+    expect(facts.gap).toBeGreaterThanOrEqual(pair.margin);
+    expect(await observe(url, 'signing')).toBe('signing');
+  });
+
+  test('control: two simultaneous holders conflict', async () => {
+    const pair = await startPair();
+    const { conflicts } = await breakUntilSigned(pair, 'birch', () => activateBirch(pair, 0));
+    expect(conflicts).toBeGreaterThan(0);
+  });
+
+  const outages = Object.entries({ 'after a power cut': powerCut, 'with its old home': oldHome });
+
+  test.each(outages)('a holder that returns %s has no conflict', async (_, outage) => {
+    const pair = await startPair();
+    const facts = await breakUntilSigned(pair, 'amber', () => returnGuarded(pair, outage));
+    expect(facts.conflicts).toBe(0);
+  });
+
+  test.each(outages)('control: without a guard, its return %s conflicts', async (_, outage) => {
+    const pair = await startPair();
+    const facts = await breakUntilSigned(pair, 'amber', () => returnUnguarded(pair, outage));
+    expect(facts.conflicts).toBeGreaterThan(0);
+  });
 };

@@ -2,11 +2,13 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import { buildTower, buildVoteHistory } from './fakes/solana/saved.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../support/core.ts';
 import { SolanaHarness, slotMs, type SolanaSide } from './solana.ts';
+import { clock, useVirtualTime } from '../../support/virtual-time.ts';
 
 /** Amber votes while the cluster migrates, and so has both a tower and a vote history. */
+
+useVirtualTime();
 
 let harness: SolanaHarness;
 let amber: SolanaSide;
@@ -26,7 +28,7 @@ const conflicts = () => harness.cluster.doubles + harness.cluster.forgotten;
 
 beforeEach(async () => {
   harness = new SolanaHarness();
-  harness.cluster.run(systemClock, slotMs);
+  harness.cluster.run(clock, slotMs);
   [amber, birch] = [await harness.side('amber'), await harness.side('birch')];
   await open(amber, 1, harness.floor(-1));
   await harness.more('amber', 2);

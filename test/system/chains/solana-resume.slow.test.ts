@@ -4,19 +4,21 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { TermRecordFile } from '../../../chains/shared/node/term-record.ts';
 import { votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import { keypairFile } from './fakes/solana/server.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../support/core.ts';
 import { SolanaHarness, slotMs, type SolanaSide } from './solana.ts';
+import { clock, useVirtualTime } from '../../support/virtual-time.ts';
 
 /**
  * A validator that voted in this term and returns with an older record, and one whose guard was
  * never activated.
  */
 
+useVirtualTime();
+
 let harness: SolanaHarness;
 beforeEach(() => {
   harness = new SolanaHarness();
-  harness.cluster.run(systemClock, slotMs);
+  harness.cluster.run(clock, slotMs);
 });
 afterEach(() => harness.close());
 

@@ -6,40 +6,36 @@ import { invalidateTermRecord } from '../../../chains/shared/node/term-record.ts
 import { readVotes, votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import { randomPair } from './fakes/solana/pair.ts';
 import { buildTower } from './fakes/solana/saved.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';
-import { getQuietDelay } from './facts.ts';
-import { SolanaHarness, slotMs, solanaFacts } from './solana.ts';
-import { expectSafeSwitches } from './expect-facts.ts';
+import { getQuietDelay } from './probing.ts';
+import { SolanaHarness, slotMs, createPair, type SolanaSide } from './solana.ts';
+import { testScenarios } from './scenarios.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { clock, useVirtualTime } from '../../support/virtual-time.ts';
 
 /**
  * The Solana driver with the commands of both clients, against a cluster that detects double votes.
  */
 
+useVirtualTime();
+
 let harness: SolanaHarness;
 beforeEach(() => {
   harness = new SolanaHarness();
-  harness.cluster.run(systemClock, slotMs);
+  harness.cluster.run(clock, slotMs);
 });
 afterEach(() => harness.close());
 
 const low = { kind: 'slot', slot: 0 } as const;
 
-test(
-  'planned switch, crash, power cut, old home and their controls',
-  { timeout: 120_000 },
-  async () => {
-    const facts = await solanaFacts();
-    expectSafeSwitches(facts);
-    expect(facts.crash.gap).toBeGreaterThanOrEqual(200);
-    expect(facts.planned.gap).toBeLessThan(facts.crash.gap);
-  },
-);
+describe.each(['tower', 'alpenglow'] as const)('under %s', (consensus) => {
+  testScenarios(() => createPair(harness, consensus));
+});
 
 describe('activation', () => {
   test('the key goes through standard input into memory, and is in no file', async () => {
-    const { driver, node, stand } = await harness.side('amber', { asProcess: true });
+    const { driver, node, stand } = await harness.side('amber');
     const asDriver: Driver = driver;
     asDriver.prepare(low, t(1));
     await harness.activate(driver, { term: t(1) });
@@ -126,7 +122,7 @@ describe('activation', () => {
     );
     expect(harness.cluster.doubles + harness.cluster.forgotten).toBe(0);
   });
-  test.each<[string, (side: Awaited<ReturnType<SolanaHarness['side']>>) => Buffer, string]>([
+  test.each<[string, (side: SolanaSide) => Buffer, string]>([
     [
       'a key of another identity',
       () => Buffer.from(randomPair().text),
@@ -164,7 +160,8 @@ describe('activation', () => {
     const side = await harness.side('amber');
     const key = change(side);
     const activating = harness.activate(side.driver, { key, term: t(1) });
-    if (name.endsWith('nothing')) setTimeout(() => side.driver.closeGate(), 1_500);
+    if (name.endsWith('nothing'))
+      void clock.sleep(durationMs(1_500)).then(() => side.driver.closeGate());
     await expect(activating).rejects.toThrow(message);
     expect(harness.cluster.votes).toEqual([]);
   });
@@ -178,7 +175,7 @@ describe('activation', () => {
   test('closing ends the wait for the starting watermark', async () => {
     const { driver } = await harness.side('amber');
     const activating = harness.activate(driver, { floor: harness.floor(1_000_000), term: t(1) });
-    setTimeout(() => driver.closeGate(), 300);
+    void clock.sleep(durationMs(300)).then(() => driver.closeGate());
     await expect(activating).rejects.toThrow('the gate closed before the activation finished');
   });
 });
@@ -254,7 +251,7 @@ test('a validator that had the staked key from elsewhere stays down', async () =
 });
 
 describe('the tower of this node', () => {
-  const tower = (side: Awaited<ReturnType<SolanaHarness['side']>>): string =>
+  const tower = (side: SolanaSide): string =>
     votesFile(side.node.ledger, side.node.identity, 'tower');
   test('is handed over with the term in which it voted, and only then', async () => {
     const amber = await harness.side('amber');
@@ -295,7 +292,7 @@ describe('the tower of this node', () => {
     expect(amber.driver.lostWatermark()).toBe(false);
     amber.stand.deaf = true;
     const activating = harness.activate(amber.driver, { term: t(4) });
-    setTimeout(() => amber.driver.closeGate(), 1_000);
+    void clock.sleep(durationMs(1_000)).then(() => amber.driver.closeGate());
     await expect(activating).rejects.toThrow('the gate closed');
     expect(amber.driver.lostWatermark()).toBe(true);
   });
@@ -325,6 +322,10 @@ describe('firedancer', () => {
 });
 
 describe('the fakes exit with 1 on wrong usage', () => {
+  const toProcess = ({ command: [program] }: SolanaSide['node']): string[] => [
+    process.execPath,
+    join(import.meta.dirname, 'fakes', 'solana', `${program}.ts`),
+  ];
   test.each([
     [['set-identity']],
     [['-l', 'LEDGER', 'set-identity', '--force']],
@@ -332,9 +333,11 @@ describe('the fakes exit with 1 on wrong usage', () => {
     [['-l', 'LEDGER', 'authorized-voter']],
     [['-l', 'LEDGER', 'reset-identity']],
   ])('agave-validator %j', async (args) => {
-    const { node } = await harness.side('amber', { asProcess: true });
+    const { node } = await harness.side('amber');
     const typed = args.map((arg) => (arg === 'LEDGER' ? node.ledger : arg));
-    expect((await runCommand([...node.command, ...typed], { timeoutMs: 10_000 })).exitCode).toBe(1);
+    expect((await runCommand([...toProcess(node), ...typed], { timeoutMs: 10_000 })).exitCode).toBe(
+      1,
+    );
   });
   test.each([
     [['set-identity', '--config', 'FILE']],
@@ -342,11 +345,15 @@ describe('the fakes exit with 1 on wrong usage', () => {
     [['set-identity', '--config', 'FILE', '--require', '-']],
     [['keys']],
   ])('fdctl %j', async (args) => {
-    const { node } = await harness.side('amber', { client: 'firedancer', asProcess: true });
+    const { node } = await harness.side('amber', { client: 'firedancer' });
     const typed = args.map((arg) => (arg === 'FILE' ? (node.configFile ?? '') : arg));
     expect(
-      (await runCommand([...node.command, ...typed], { timeoutMs: 10_000, input: harness.key() }))
-        .exitCode,
+      (
+        await runCommand([...toProcess(node), ...typed], {
+          timeoutMs: 10_000,
+          input: harness.key(),
+        })
+      ).exitCode,
     ).toBe(1);
   });
 });

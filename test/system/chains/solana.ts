@@ -7,49 +7,39 @@ import { votesFile } from '../../../chains/solana/node/saved-votes.ts';
 import type { SolanaConsensus } from '../../../chains/solana/protocol/node-rpc.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from './fakes/solana/agave-validator.ts';
-import type { Program } from './fakes/solana/admin-client.ts';
+import { createAdminHandler } from './fakes/solana/admin.ts';
 import { fdctl } from './fakes/solana/fdctl.ts';
-import {
-  keypairFile,
-  SolanaCluster,
-  fakedClient,
-  type FakeSolanaNode,
-} from './fakes/solana/server.ts';
+import { keypairFile, SolanaCluster, type FakeSolanaNode } from './fakes/solana/server.ts';
 import type { NodeUnits } from '../../support/systemd/node-units.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
-import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
-import type { ChainFacts } from './facts.ts';
-import { runScenarios, type NodePair } from './scenarios.ts';
+import type { NodePair } from './scenarios.ts';
 import { toPlainLaunch } from '../../support/guard/plain-launch.ts';
+import { clock } from '../../support/virtual-time.ts';
 
 /**
  * Two validators of one vote account on a fake protocol server, each under its own driver with its
  * client's commands.
  */
 
-const programs = join(import.meta.dirname, 'fakes', 'solana');
-const inside: Readonly<Record<string, Program>> = { 'agave-validator': agaveValidator, fdctl };
+const inside: Readonly<Record<string, typeof fdctl>> = { 'agave-validator': agaveValidator, fdctl };
 
-/**
- * Runs the fake programs in this process, with the same arguments and errors. A timeout kills them
- * like a process.
- */
-export const runInside: RunProgram = async ([program = '', ...args], { timeoutMs, input }) => {
-  const ending = new AbortController();
-  const ended = inside[program]?.(args, input?.toString('utf8') ?? '').then(
-    () => 0,
-    () => 1,
-  );
-  const killed = systemClock.sleep(durationMs(timeoutMs), ending.signal).then(
-    () => 137,
-    () => 137,
-  );
-  const exitCode = await Promise.race([ended ?? Promise.resolve(127), killed]);
-  ending.abort();
-  return { exitCode, stdout: '' };
-};
+/** Runs the fake programs in this process, with the same arguments and errors. */
+const runAgainst =
+  (node: FakeSolanaNode): RunProgram =>
+  async ([program = '', ...args], { timeoutMs, input }) => {
+    const call = async (ledger: string, method: string, params: unknown): Promise<unknown> => {
+      if (!node.up || ledger !== node.ledger) throw new Error('Connection refused');
+      if (!node.wedged) return createAdminHandler(node)(method, params);
+      await clock.sleep(durationMs(timeoutMs));
+      throw new Error('Killed');
+    };
+    const result = await inside[program]?.(args, input?.toString('utf8') ?? '', call).then(
+      (stdout) => ({ exitCode: 0, stdout }),
+      () => ({ exitCode: 1, stdout: '' }),
+    );
+    return result ?? { exitCode: 127, stdout: '' };
+  };
 
 const unit = 'sol.service';
 /** A 40th of a real slot, so that two hundred slots are two seconds. */
@@ -67,10 +57,6 @@ export interface SolanaSide {
 export class SolanaHarness extends ChainHarness {
   readonly cluster = new SolanaCluster();
 
-  constructor() {
-    super('sol-');
-  }
-
   key(): Buffer {
     return Buffer.from(this.cluster.identity.text);
   }
@@ -80,7 +66,6 @@ export class SolanaHarness extends ChainHarness {
     options: {
       client?: SolanaNode['client'];
       stopMs?: number;
-      asProcess?: boolean;
       execStart?: string;
     } = {},
   ): Promise<SolanaSide> {
@@ -94,10 +79,7 @@ export class SolanaHarness extends ChainHarness {
     const node: { -readonly [K in keyof SolanaNode]: SolanaNode[K] } = {
       kind: 'solana',
       client,
-      command:
-        options.asProcess === true
-          ? [process.execPath, join(programs, `${program}.ts`)]
-          : [program],
+      command: [program],
       ledger,
       configFile,
       identity: this.cluster.identity.address,
@@ -107,7 +89,7 @@ export class SolanaHarness extends ChainHarness {
     };
     const units = createUnits(unit, stand, node);
     const deps = this.nodeDeps(ledger, unit, units, options.stopMs ?? 10_000);
-    const run = options.asProcess === true ? runCommand : runInside;
+    const run = runAgainst(stand);
     const start =
       client === 'agave' ? `--identity ${node.spareKeypair}` : `run --config ${configFile}`;
     const launch = toPlainLaunch(options.execStart ?? `${program} ${start}`);
@@ -128,7 +110,7 @@ export class SolanaHarness extends ChainHarness {
     return this.cluster.slot;
   }
 
-  protected end(): Promise<void> {
+  close(): Promise<void> {
     return this.cluster.close();
   }
 }
@@ -145,6 +127,8 @@ const toPair = (harness: SolanaHarness, amber: SolanaSide, birch: SolanaSide): N
     identity: harness.cluster.identity.address,
   },
   margin: 200,
+  // One second.
+  maxPlannedGap: 100,
   lostDuties: 100,
   movePlanned: async () => {
     await amber.driver.demote(harness.never);
@@ -169,23 +153,12 @@ const toPair = (harness: SolanaHarness, amber: SolanaSide, birch: SolanaSide): N
   },
 });
 
-const createPair = async (
+export const createPair = async (
   harness: SolanaHarness,
   consensus: SolanaConsensus,
 ): Promise<NodePair> => {
   harness.cluster.consensus = consensus;
   const amber = await harness.side('amber');
   const birch = await harness.side('birch');
-  harness.cluster.run(systemClock, slotMs);
   return toPair(harness, amber, birch);
 };
-
-/** Takes about twenty seconds. */
-export const solanaFacts = async (consensus: SolanaConsensus = 'tower'): Promise<ChainFacts> => ({
-  chain: `solana, ${consensus}`,
-  against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
-  ...(await runScenarios(
-    () => new SolanaHarness(),
-    (harness) => createPair(harness, consensus),
-  )),
-});

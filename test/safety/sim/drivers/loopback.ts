@@ -24,8 +24,10 @@ export type Handler = (request: Request) => Response | null | Promise<Response |
 export interface Sockets {
   readonly clock: Clock;
   send(url: URL, request: Request, reply: (response: Response | null) => void): void;
-  /** Each process has at most one server. Null closes it. */
-  listen(handler: Handler | null): void;
+  /** Null closes the server. */
+  listen(handler: Handler | null, port?: number): void;
+  /** Without it, the process has at most one server. */
+  choosePort?(): number;
 }
 
 export const currentSockets = new AsyncLocalStorage<Sockets>();
@@ -128,14 +130,18 @@ const toHandler =
 export const createServer = (...args: unknown[]): EventEmitter => {
   const sockets = getSockets();
   const server = new EventEmitter();
+  const port = sockets.choosePort?.() ?? socket.localPort;
   const change = (handler: Handler | null, event: string): void => {
-    sockets.listen(handler);
+    sockets.listen(handler, port);
     queueMicrotask(() => server.emit(event));
   };
   return Object.assign(server, {
     listen: () => change(AsyncLocalStorage.bind(toHandler(args.at(-1) as Listener)), 'listening'),
-    close: () => change(null, 'close'),
+    close: (onClosed?: () => void) => {
+      if (onClosed) server.once('close', onClosed);
+      change(null, 'close');
+    },
     closeAllConnections: () => undefined,
-    address: () => ({ port: socket.localPort }),
+    address: () => ({ port }),
   });
 };

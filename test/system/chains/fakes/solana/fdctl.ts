@@ -16,6 +16,7 @@ const fail = (message: string): never => {
 export const fdctl = async (
   [command, ...args]: readonly string[],
   input: string,
+  call = callAdmin,
 ): Promise<string> => {
   if (command !== 'set-identity' && command !== 'get-identity')
     fail(`unknown action \`${String(command)}\``);
@@ -30,7 +31,7 @@ export const fdctl = async (
   const [, ledger] =
     /^\s*\[ledger\]\s+path = "([^"]+)"/m.exec(readFileSync(configFile, 'utf8')) ?? [];
   if (command === 'get-identity') {
-    const { id } = (await callAdmin(ledger ?? '', 'contactInfo', [])) as { id: string };
+    const { id } = (await call(ledger ?? '', 'contactInfo', [])) as { id: string };
     return `${id}\n`;
   }
   const requireHistory = !take('--do-not-require-vote-history');
@@ -41,10 +42,10 @@ export const fdctl = async (
     fail('Usage: fdctl set-identity <keypair> [--require-tower]');
   }
   const pair = readPair(path === '-' ? input : readFileSync(String(path), 'utf8'));
-  if ((await callAdmin(ledger ?? '', 'isLocked', [])) === true && !force) {
+  if ((await call(ledger ?? '', 'isLocked', [])) === true && !force) {
     fail('Cannot set-identity because Firedancer is already in the process of switching keys');
   }
-  await callAdmin(ledger ?? '', 'setIdentityFromBytes', [
+  await call(ledger ?? '', 'setIdentityFromBytes', [
     JSON.parse(pair.text),
     requireTower,
     requireHistory,
