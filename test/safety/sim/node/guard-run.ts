@@ -36,6 +36,10 @@ import {
 import { Signer } from '../../../../chains/cometbft/node/privval/signer.ts';
 import { Reporter } from '../../../../guard/reporting/reporter.ts';
 import { persistTerm, readHighestTerm } from '../../../../guard/state/term-file.ts';
+import {
+  invalidateTermRecord,
+  TermRecordFile,
+} from '../../../../chains/shared/node/term-record.ts';
 import { StateFile } from '../../../../chains/shared/signer/watermark-file.ts';
 import { createClients, type Clients, type Services } from '../cloud/clients.ts';
 import { createMemberGuard, createMemberTable } from './member-guard.ts';
@@ -313,6 +317,8 @@ export class GuardRun {
           restartGuard: restart,
         });
     const { place, identity } = this.#machine;
+    // Only a daemon's driver keeps a term record, in a real folder.
+    const driverDir = this.#machine.daemon ? config.paths.stateDir : null;
     const reporter = new Reporter({
       follower,
       confirmStop: ownKey
@@ -328,7 +334,11 @@ export class GuardRun {
         boot: identity === null ? null : { machine: identity, id: place },
         disk: this.#machine.disk.asDisk(),
       }),
+      deleteTermRecord: () => {
+        if (driverDir !== null) new TermRecordFile(driverDir).remove();
+      },
       deleteWatermark: () => {
+        if (driverDir !== null) invalidateTermRecord(driverDir);
         new StateFile(watermarkFile, this.#machine.disk.asDisk()).remove();
       },
       read: (signal) => records.readReport(config.validator, config.node, signal),
