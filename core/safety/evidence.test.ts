@@ -255,6 +255,20 @@ describe('attested', () => {
         ],
       },
     ],
+    [
+      'the requester in another role',
+      {
+        ...input,
+        decisions: [
+          {
+            by: robin.replace('/requester/', '/approver/'),
+            answer: 'approve' as const,
+            statement: 'x',
+            atMs: 2,
+          },
+        ],
+      },
+    ],
     ['too few operators', { ...input, quorum: 2 }],
     [
       'one operator by two roles',

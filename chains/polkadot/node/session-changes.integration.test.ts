@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -12,7 +13,7 @@ import {
   type FakePolkadotNode,
 } from '../../../test/system/chains/fakes/polkadot/server.ts';
 import { replyTo } from '../../../test/system/chains/fakes/rpc-server.ts';
-import { NodeUnits } from '../../../test/support/systemd/node-units.ts';
+import { NodeUnits, type UnitProcess } from '../../../test/support/systemd/node-units.ts';
 import type { Driver, Health } from '../../interface/node/driver.ts';
 import { createRpc } from '../../shared/rpc/rpc.ts';
 import { node as nodeSchema, type PolkadotNode } from '../config.ts';
@@ -47,6 +48,7 @@ const pass = async (blocks: number): Promise<void> => {
 class Machine {
   readonly node: FakePolkadotNode;
   readonly units: NodeUnits;
+  readonly #process: UnitProcess;
   readonly #file: PolkadotNode;
   driver: Driver;
   #isOpen = false;
@@ -64,6 +66,7 @@ class Machine {
       stop: async () => void (process.up = node.up = false),
     };
     this.node = node;
+    this.#process = process;
     this.units = new NodeUnits(unit, process);
     this.#file = {
       kind: 'polkadot',
@@ -109,6 +112,11 @@ class Machine {
     return this;
   }
 
+  crash(): Promise<void> {
+    this.units.hasCrashed = true;
+    return this.#process.stop('SIGKILL');
+  }
+
   restartGuard(): Promise<this> {
     this.driver = this.#createDriver();
     return this.demote();
@@ -141,6 +149,15 @@ test.each([
 ])('a file of mode %s without keys lacks %j', (mode, fields) => {
   const file = { kind: 'polkadot', mode, stash: chain.stash, rpc: 'http://amber.invalid' };
   expect(nodeSchema.safeParse(file).error?.issues.flatMap(({ path }) => path)).toEqual(fields);
+});
+
+test('a holder that has crashed, and may have lost its last vote, restarts only without its keys', async () => {
+  const amber = await new Machine('amber', { mode: 'insert-key' }).activate();
+  await amber.crash();
+  expect(await amber.check()).toMatchObject({ stalled: true, client: { mayStart: false } });
+  await amber.demote();
+  expect(readdirSync(amber.node.keystore)).toEqual([]);
+  expect((await amber.check()).client).toMatchObject({ mayHaveKey: false, mayStart: true });
 });
 
 describe('distinct keys', () => {

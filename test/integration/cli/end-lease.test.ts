@@ -187,6 +187,15 @@ describe('a statement', () => {
     expect((await readLease())?.evidence?.how).toBe(`Self-attested: ${destroyed[1]}`);
   });
 
+  test('is refused while the chain shows the signatures of a holder whose guard is silent', async () => {
+    await enrolKey('hub-1');
+    await retirement();
+    set({ caller: alex });
+    chainSignedBy(hubKey);
+    expect(await stop(...destroyed)).toBe('HolderSigns');
+    expect(isEnded(await readLease())).toBe(false);
+  });
+
   test('is refused while the guard reports', async () => {
     await enrolKey('hub-1');
     await retirement();
@@ -230,4 +239,13 @@ test.each([
     (error: Error) => error.name,
   );
   expect([result, sent.length]).toEqual([expected, 1]);
+});
+
+test('no sign state is exported while a holder whose guard is silent still signs', async () => {
+  const exportState = () => run('export-state', 'hub-1', '--format', 'tmkms');
+  await enrolKey('hub-1');
+  chainSignedBy(hubKey);
+  expect(await exportState()).toBe('HolderSigns');
+  chainSignedBy();
+  expect(await exportState()).toBe('ok');
 });
