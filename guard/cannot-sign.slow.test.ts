@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRecords } from '../adapters/aws/stores/records.ts';
 import { bundledBlstNames } from '../adapters/os/native-libraries.ts';
 import { parseDistressCode, reportsCannotSign } from '../core/compat/legacy-text.ts';
@@ -15,10 +15,10 @@ import { amber, v } from '../test/support/core.ts';
 import { guardFiles, makeGuardFile } from '../test/support/guard/guard-files.ts';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { writeStoppedSystemctl } from '../test/support/systemd/stopped-unit.ts';
+import { waitUntil } from '../test/support/wait.ts';
 
 /** The bundled guard reports that it cannot sign, before it has been given any key. */
 
-vi.setConfig({ testTimeout: 90_000 });
 const builds = mkdtempSync(join(tmpdir(), 'cannot-sign-'));
 beforeAll(async () => {
   await bundleGuard({ outdir: join(builds, 'intact') });
@@ -26,7 +26,7 @@ beforeAll(async () => {
   const machOHeader = Buffer.alloc(4_096, 'cffaedfe', 'hex');
   for (const name of Object.values(bundledBlstNames))
     writeFileSync(join(builds, 'broken', name), machOHeader);
-}, 120_000);
+});
 afterAll(() => {
   rmSync(builds, { recursive: true, force: true });
 });
@@ -60,10 +60,7 @@ const readFirstReport = async (
   const client = new DynamoDBClient({ endpoint, region: 'eu-central-1', credentials });
   try {
     const records = createRecords({ client, table: 'baton' });
-    return await vi.waitUntil(() => records.readReport(v, amber), {
-      timeout: 40_000,
-      interval: 200,
-    });
+    return await waitUntil(() => records.readReport(v, amber));
   } finally {
     guard.kill('SIGKILL');
     await closed;

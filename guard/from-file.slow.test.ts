@@ -76,16 +76,12 @@ const run = (file: string, succession?: string): Promise<{ reads: number; output
     });
   });
 
-test.each(guardFiles)(
-  '%s, custody %s',
-  async (...item) => {
-    const file = join(root, 'guard.json');
-    writeFileSync(file, await makeGuardFile(item, { root, url }), { mode: 0o600 });
-    const { reads, output } = await run(file);
-    expect(reads, output).toBeGreaterThan(1);
-  },
-  30_000,
-);
+test.each(guardFiles)('%s, custody %s', async (...item) => {
+  const file = join(root, 'guard.json');
+  writeFileSync(file, await makeGuardFile(item, { root, url }), { mode: 0o600 });
+  const { reads, output } = await run(file);
+  expect(reads, output).toBeGreaterThan(1);
+});
 
 test.each([
   ['the table', {}],

@@ -7,6 +7,7 @@ import { parseAlertsFile } from './alerts-file.ts';
 import type { Destination } from './index.ts';
 import { createNotifier } from './notifier.ts';
 import type { SendOutcome } from './send.ts';
+import { patientClock } from '../../test/support/patient-clock.ts';
 
 let receivers: Receivers;
 let nowMs = 0;
@@ -18,7 +19,7 @@ const clock: Clock = {
   sleep: async (length) => {
     nowMs += length;
   },
-  timeout: (length) => AbortSignal.timeout(length),
+  timeout: (length) => patientClock.timeout(length),
 };
 const { signal } = new AbortController();
 

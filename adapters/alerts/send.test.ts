@@ -7,6 +7,7 @@ import { toAlert, type Alert } from './alert.ts';
 import { publicHosts, type Destination } from './index.ts';
 import { isAllowedUrl, post } from './post.ts';
 import { sendTo, type SendOutcome } from './send.ts';
+import { ManualTimeouts } from '../../test/support/patient-clock.ts';
 
 /**
  * The real client against fakes that follow each service's documentation, and can also misbehave.
@@ -14,8 +15,8 @@ import { sendTo, type SendOutcome } from './send.ts';
 
 let receivers: Receivers;
 let slept: number[] = [];
-let tryMs = 5_000;
-/** Real time for the network, and no delay between retries. */
+const timeouts = new ManualTimeouts();
+/** No delay between retries. */
 const clock: Clock = {
   epochMs: () => epochMs(1_764_302_400_999),
   monotonicMs: () => monotonicMs(0),
@@ -23,7 +24,7 @@ const clock: Clock = {
     signal?.throwIfAborted();
     slept.push(length);
   },
-  timeout: (length) => AbortSignal.timeout(Math.min(length, tryMs)),
+  timeout: timeouts.timeout,
 };
 const never = new AbortController().signal;
 const waiting = toAlert(
@@ -36,7 +37,7 @@ const waiting = toAlert(
 const notTaken = (how: string) => ({ taken: false, how });
 
 beforeEach(async () => {
-  [slept, tryMs] = [[], 5_000];
+  slept = [];
   receivers = new Receivers();
   await receivers.start();
 });
@@ -182,7 +183,7 @@ describe('a hostile server', () => {
     expect(receivers.received.map(({ path }) => path)).toEqual(['/hook/hookpathSECRET']);
   });
   test.each(['silent', 'drip'] as const)('a %s server times out', async (how) => {
-    tryMs = 60;
+    receivers.onStall = () => timeouts.expire();
     script('telegram', how, how, how, how);
     expect(await send(destinationFor('telegram'))).toMatchObject(notTaken(wording()));
     expect(receivers.received.length).toBe(3);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { cgroupsEmpty, getCgroupPaths } from './cgroup.ts';
 import { isUnitDown, parseProperties, runCommand } from './commands.ts';
+import { hangMs } from '../../test/support/wait.ts';
 
 const unit = 'gaiad.service';
 const stopped = {
@@ -20,20 +21,20 @@ const isDown = (options: Partial<Record<keyof typeof stopped, string>>, empty = 
 
 describe('a program', () => {
   test('receives its whole input, then end of file', async () => {
-    expect(await runCommand(['cat'], { timeoutMs: 5_000, input: Buffer.from('a secret') })).toEqual(
-      { exitCode: 0, stdout: 'a secret' },
-    );
-    expect(await runCommand(['cat'], { timeoutMs: 5_000 })).toEqual({ exitCode: 0, stdout: '' });
+    expect(
+      await runCommand(['cat'], { timeoutMs: hangMs, input: Buffer.from('a secret') }),
+    ).toEqual({ exitCode: 0, stdout: 'a secret' });
+    expect(await runCommand(['cat'], { timeoutMs: hangMs })).toEqual({ exitCode: 0, stdout: '' });
   });
   test('that does not read its input still returns its exit code', async () => {
     expect(
       await runCommand(['sh', '-c', 'exit 3'], {
-        timeoutMs: 5_000,
+        timeoutMs: hangMs,
         input: Buffer.alloc(1_000_000),
       }),
     ).toEqual({ exitCode: 3, stdout: '' });
     expect(
-      await runCommand(['/no/such/program'], { timeoutMs: 5_000, input: Buffer.from('x') }),
+      await runCommand(['/no/such/program'], { timeoutMs: hangMs, input: Buffer.from('x') }),
     ).toEqual({ exitCode: 127, stdout: '' });
   });
   test('is killed even with a timeout of zero', async () => {
@@ -175,7 +176,7 @@ test('a child process inherits neither the watchdog nor the credentials of the g
       '-c',
       'echo "$NOTIFY_SOCKET,$WATCHDOG_PID,$AWS_SECRET_ACCESS_KEY,$BATON_ROOT,$EXTRA"',
     ];
-    expect(await runCommand(argv, { timeoutMs: 5_000, env: { EXTRA: 'x' } })).toEqual({
+    expect(await runCommand(argv, { timeoutMs: hangMs, env: { EXTRA: 'x' } })).toEqual({
       exitCode: 0,
       stdout: ',,,/b,x\n',
     });

@@ -129,7 +129,7 @@ describe('ten watchers', () => {
     const started = results.flatMap((result) => result.started);
     expect(started.length).toBe(100);
     expect(new Set(started.map((name) => name.split('.')[0]))).toEqual(new Set(failing));
-  }, 60_000);
+  });
 });
 
 test('probe all validators of one chain from the same watcher', async () => {

@@ -15,6 +15,8 @@ import { TlsServer } from '../../test/support/tls-server.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { connectToAws } from './aws-connection.ts';
 import type { GuardConfig } from '../config/config.ts';
+import { waitFor } from '../../test/support/wait.ts';
+import { ManualTimeouts } from '../../test/support/patient-clock.ts';
 
 const role = 'arn:aws:iam::123456789012:role/node';
 const session = `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>session</AccessKeyId>
@@ -53,13 +55,15 @@ const startAws = async ({ trusted = true } = {}) => {
   return { writeKey, port: Number(new URL(server.url).port) };
 };
 
+const timeouts = new ManualTimeouts();
+
 /** A proxy that requires a password, and tunnels only to the fake AWS. */
 const startProxy = async (awsPort: number, password = 'p%40ss') => {
   const proxy = { mode: 'up', tunnels: 0, sockets: new Set<Duplex>(), host: '' };
   const server = createServer().on('connect', ({ headers }, socket: Duplex) => {
     proxy.sockets.add(socket);
     socket.on('error', () => socket.destroy());
-    if (proxy.mode === 'hanging') return;
+    if (proxy.mode === 'hanging') return timeouts.expire();
     if (headers['proxy-authorization'] !== `Basic ${btoa('guard:p@ss')}`) {
       socket.end('HTTP/1.1 407 Proxy Authentication Required\r\n\r\n');
     } else if (proxy.mode === 'forbidding') socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
@@ -132,14 +136,14 @@ describe('behind a proxy', () => {
     proxy.mode = 'forbidding';
     await read();
     proxy.mode = 'hanging';
-    await read(systemClock.timeout(durationMs(100)));
+    await read(timeouts.timeout(durationMs(100)));
     proxy.mode = 'up';
     await read();
     proxy.stop();
-    await vi.waitFor(async () => {
+    await waitFor(async () => {
       await read();
       expect(logs.at(-1)).toContain('ECONNREFUSED');
-    }, 10_000);
+    });
     expect(logs.slice(1, 4)).toEqual([
       wording('ERR_PROXY_TUNNEL', '403'),
       wording('TimeoutError'),

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { Socket } from 'node:net';
 import { delimiter, join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { durationMs } from '../../core/safety/time.ts';
-import { systemClock } from '../../adapters/os/clock.ts';
+import { afterEach, beforeEach, expect, test, vi, onTestFinished } from 'vitest';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { ServiceNotify } from './systemd-notify.ts';
+import { waitFor, waitUntil } from '../../test/support/wait.ts';
 
 /** A fake systemd-notify records what is sent to systemd. */
 
@@ -26,6 +26,10 @@ test('READY is repeated with every watchdog message between READY and STOPPING, 
   const logFile = join(dir, 'told');
   const notify = new ServiceNotify();
   const expected: string[] = [];
+  const writes = vi.spyOn(Socket.prototype, 'write');
+  onTestFinished(() => writes.mockRestore());
+  const countSent = (): number =>
+    writes.mock.calls.filter(([text]) => String(text).endsWith('=1\n')).length;
   for (const [message, line] of [
     ['WATCHDOG=1', 'WATCHDOG=1'],
     ['READY=1', 'READY=1'],
@@ -35,18 +39,12 @@ test('READY is repeated with every watchdog message between READY and STOPPING, 
     ['WATCHDOG=1', 'WATCHDOG=1'],
   ] as const) {
     expected.push(line);
-    const expectNotified = (): void => {
-      expect(existsSync(logFile) ? readFileSync(logFile, 'utf8').trim().split('\n') : []).toEqual(
-        expected,
-      );
-    };
-    notify.send(message);
     // A watchdog message is skipped while another message is in flight.
-    await vi.waitFor(expectNotified, { timeout: 3_000 }).catch(() => {
+    await waitUntil(() => {
       notify.send(message);
+      return countSent() === expected.length;
     });
-    await vi.waitFor(expectNotified, { timeout: 10_000 });
-    await systemClock.sleep(durationMs(100));
+    await waitFor(() => expect(readFileSync(logFile, 'utf8').trim().split('\n')).toEqual(expected));
   }
 });
 
@@ -63,5 +61,5 @@ test.each([
     if (!existsSync(join(dir, 'told'))) notify.send('WATCHDOG=1');
     expect(readFileSync(join(dir, 'told'), 'utf8')).toBe(`--pid=${process.pid} WATCHDOG=1\n`);
   };
-  await vi.waitFor(feed, { timeout: 10_000, interval: 200 });
+  await waitFor(feed, 200);
 });

@@ -1,6 +1,6 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { connect, createServer, type Socket } from 'node:net';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import {
   respondToRequest,
   type ResponderState,
@@ -9,7 +9,7 @@ import {
 } from '../../core/safety/peer-promises.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { createHoldState, type HoldState } from '../../core/safety/right-to-sign.ts';
-import { durationMs, monotonicMs } from '../../core/safety/time.ts';
+import { durationMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
@@ -34,6 +34,8 @@ import {
 import { Peers, type GuardView } from './peers.ts';
 import { PeerServer } from './server.ts';
 import { encodeSignedLine } from './wire.ts';
+import { waitFor, waitUntil } from '../../test/support/wait.ts';
+import { ManualTimeouts, patientClock } from '../../test/support/patient-clock.ts';
 
 /** Guards that exchange promises over real connections, and clients that are not their peers. */
 
@@ -61,13 +63,14 @@ const idle = (): ResponderState => ({
   peers: [amber],
 });
 
-const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PromiseRequest[] }> => {
+const timeouts = new ManualTimeouts();
+const serve = async (): Promise<{ port: number; asked: PromiseRequest[] }> => {
   const requests: PromiseRequest[] = [];
   const server = new PeerServer({
-    clock: systemClock,
+    clock: timeouts,
     privateKey: birchKey.privateKey,
     keys: new Map([[amber, amberKey.publicKey]]),
-    timeoutMs: durationMs(timeoutMs),
+    timeoutMs: durationMs(2_000),
     respond: (item) => {
       requests.push(item);
       return respondToRequest(idle(), item, monotonicMs(1_000)).answer;
@@ -80,7 +83,6 @@ const peerAt = (port: number, publicKey = birchKey.publicKey) => ({
   port,
   publicKey,
 });
-const soon = (): AbortSignal => systemClock.timeout(durationMs(1_500));
 
 /**
  * Sends bytes built from the challenge, and returns everything received until the server closes the
@@ -109,7 +111,7 @@ describe('a request', () => {
   test('gets a response', async () => {
     const { port } = await serve();
     expect(
-      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
+      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, signal()),
     ).toMatchObject({
       ...makePromiseRequest(),
       outcome: 'promised',
@@ -119,21 +121,21 @@ describe('a request', () => {
         peerAt(port),
         makePromiseRequest({ term: t(1), asked: cedar }),
         amberKey.privateKey,
-        soon(),
+        signal(),
       ),
     ).toMatchObject({ outcome: 'refused' });
   });
   test('gets no response unless its requester signed it', async () => {
     const { port, asked: requests } = await serve();
     await expect(
-      requestPromise(peerAt(port), makePromiseRequest(), strangerKey.privateKey, soon()),
+      requestPromise(peerAt(port), makePromiseRequest(), strangerKey.privateKey, signal()),
     ).rejects.toThrow(wording());
     await expect(
       requestPromise(
         peerAt(port),
         makePromiseRequest({ asker: cedar }),
         amberKey.privateKey,
-        soon(),
+        signal(),
       ),
     ).rejects.toThrow(wording());
     expect(requests).toEqual([]);
@@ -174,20 +176,26 @@ describe('a request', () => {
     expect(requests).toEqual([]);
   });
   test('that arrives too slowly times out', async () => {
-    const { port, asked: requests } = await serve(200);
-    expect(countLines(await raw(port, () => '{'))).toBe(1);
+    const { port, asked: requests } = await serve();
+    const send = vi.fn(() => '{');
+    const received = raw(port, send);
+    await waitFor(() => expect(send).toHaveBeenCalled());
+    timeouts.expire();
+    expect(countLines(await received)).toBe(1);
     expect(requests).toEqual([]);
   });
   test('is refused while all connections are in use, and served again once they close', async () => {
-    const { port } = await serve(400);
+    const { port } = await serve();
     const flood = Array.from({ length: 40 }, () => raw(port, () => ''));
-    await systemClock.sleep(durationMs(100));
+    // The first connection to end is one that the server has refused.
+    await Promise.race(flood);
     await expect(
-      requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
+      requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, signal()),
     ).rejects.toThrow(wording());
+    timeouts.expire();
     await Promise.all(flood);
     expect(
-      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
+      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, signal()),
     ).toMatchObject({
       outcome: 'promised',
     });
@@ -213,7 +221,7 @@ describe('a response', () => {
       encodeSignedLine('answer', challenge, promised, birchKey.privateKey),
     );
     expect(
-      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
+      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, signal()),
     ).toEqual(promised);
   });
   test.each<[string, (challenge: string) => string]>([
@@ -240,7 +248,7 @@ describe('a response', () => {
   ])('signed %s does not count', async (_, respond) => {
     const port = await fake(respond);
     await expect(
-      requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
+      requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, signal()),
     ).rejects.toThrow(wording());
   });
   test('that never arrives or never ends is abandoned', async () => {
@@ -258,11 +266,11 @@ describe('a response', () => {
         peerAt(await fake(() => 'x'.repeat(5_000))),
         makePromiseRequest(),
         amberKey.privateKey,
-        soon(),
+        signal(),
       ),
     ).rejects.toThrow(wording());
     await expect(
-      requestPromise(peerAt(1), makePromiseRequest(), amberKey.privateKey, soon()),
+      requestPromise(peerAt(1), makePromiseRequest(), amberKey.privateKey, signal()),
     ).rejects.toThrow(wording());
   });
 });
@@ -281,8 +289,15 @@ const pair = async (
   const rounds: number[] = [];
   const logs: string[] = [];
   const run = signal();
+  let nowMs = 0;
+  const sleepers: (() => void)[] = [];
+  const clock: Clock = {
+    ...patientClock,
+    monotonicMs: () => monotonicMs(nowMs),
+    sleep: () => new Promise((wake) => sleepers.push(wake)),
+  };
   const promised = all.map(({ node, key, address }, index) => {
-    const now = systemClock.monotonicMs();
+    const now = clock.monotonicMs();
     const lastReport: NodeReport = makeReport({
       node,
       asks: options.asks ?? [birch],
@@ -307,7 +322,7 @@ const pair = async (
         timing: timing.parse({ pollMs: 200, readTimeoutMs: 500 }),
         peers: { listen: address, keyFile: '/k', nodes },
       },
-      clock: systemClock,
+      clock,
       privateKey: key.privateKey,
       log: (message) => logs.push(message),
       reporter: {
@@ -330,7 +345,13 @@ const pair = async (
     void own.run(view, run);
     return state;
   });
-  await systemClock.sleep(durationMs(900));
+  // Time passes only while both guards sleep, so a round takes none.
+  for (;;) {
+    await waitUntil(() => sleepers.length === all.length, 1);
+    if (nowMs === 900) break;
+    nowMs += 100;
+    for (const wake of sleepers.splice(0)) wake();
+  }
   return { rounds, logs, promised };
 };
 
@@ -339,9 +360,7 @@ describe('two guards', () => {
     const { rounds, promised } = await pair();
     expect(rounds.length).toBeGreaterThan(1);
     expect(rounds.length).toBeLessThan(6);
-    expect((promised[1]?.promises.untilMs ?? 0) - systemClock.monotonicMs()).toBeGreaterThan(
-      13_000,
-    );
+    expect((promised[1]?.promises.untilMs ?? 0) - Math.max(...rounds)).toBeGreaterThan(13_000);
   });
   test('a guard that is not idle promises nothing', async () => {
     const { rounds, logs } = await pair({ birchIdle: false });

@@ -60,7 +60,7 @@ test('two builds produce the same bytes, and the checksums match', async () => {
   expect(
     execFileSync(process.execPath, [join(two, 'guard.mjs'), '--version'], { encoding: 'utf8' }),
   ).toBe(`${formatVersion()}\n`);
-}, 60_000);
+});
 
 test('the executable runs without Node, ignores NODE_OPTIONS, and is reproducible', async ({
   skip,
@@ -78,7 +78,7 @@ test('the executable runs without Node, ignores NODE_OPTIONS, and is reproducibl
       env,
     }),
   ).toThrow('Command failed');
-}, 120_000);
+});
 
 test('a file that is not an ELF executable is rejected', () => {
   expect(() =>

@@ -16,7 +16,7 @@ const bundlesContaining = (text: string): string[] =>
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'bundles-'));
   bundles = await bundleFunctions(loadDeployment(templateFile, {}).functions, dir);
-}, 60_000);
+});
 afterAll(() => {
   rmSync(dir, { recursive: true, force: true });
 });

@@ -2,7 +2,6 @@ import { EC2Client } from '@aws-sdk/client-ec2';
 import { afterEach, describe, expect, test } from 'vitest';
 import { Power } from '../../adapters/aws/fencing/power.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
-import { durationMs } from '../../core/safety/time.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { amber, birch, fencing, t, v } from '../../test/support/core.ts';
@@ -79,7 +78,7 @@ describe('a stop order', () => {
   test('stops the instance, and a repeated order returns the new state', async () => {
     const { log, power } = await setUp();
     expect(await power.off(amber)).toMatchObject({ previous: 'running', current: 'stopping' });
-    await systemClock.sleep(durationMs(20));
+    await expect.poll(() => power.state(amber)).toBe('stopped');
     expect([await power.off(amber), await power.state(amber), log]).toMatchObject([
       { previous: 'stopped', current: 'stopped' },
       'stopped',

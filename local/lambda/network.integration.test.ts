@@ -9,6 +9,7 @@ import { tempDirForFile } from '../../test/support/temp-dir.ts';
 import { loadDeployment } from '../deployment.ts';
 import { closeServer } from '../loopback.ts';
 import { LambdaPool } from './pool.ts';
+import { hangMs } from '../../test/support/wait.ts';
 
 /** Which addresses a locally run function reaches. */
 
@@ -34,7 +35,7 @@ const toSpec = (name: string, id: string, parameters: Record<string, string>) =>
   name,
   file,
   exported: 'handler',
-  timeoutMs: 30_000,
+  timeoutMs: hangMs,
   env: {
     ...loadDeployment(template, parameters).functions.find(({ logicalId }) => logicalId === id)
       ?.variables,
@@ -64,7 +65,7 @@ test.runIf(process.platform === 'linux').each([
   await once(server.listen(0, address), 'listening');
   onTestFinished(() => closeServer(server));
   const { port } = server.address() as AddressInfo;
-  const timeoutMs = payload === 200 ? 20_000 : 200;
+  const timeoutMs = payload === 200 ? hangMs : 200;
   for (const target of [
     { url: `http://${address}:${port}/` },
     { url: `http://rpc.test:${port}/`, resolvesTo: address },

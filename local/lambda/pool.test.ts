@@ -7,6 +7,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { tempDirForFile } from '../../test/support/temp-dir.ts';
 import { closeServer, listen } from '../loopback.ts';
 import { LambdaPool } from './pool.ts';
+import { hangMs } from '../../test/support/wait.ts';
 
 /** Where a locally run function's calls to Slack go, and its CPU priority. */
 
@@ -38,7 +39,7 @@ beforeAll(async () => {
     file,
     exported: 'handler',
     env,
-    timeoutMs: 20_000,
+    timeoutMs: hangMs,
   });
   pool = new LambdaPool({
     clock: systemClock,

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { bundle } from '../../cli/commands/bundle/bundle.ts';
 import { findPreconditions } from '../../cli/commands/explain/preconditions.ts';
@@ -13,12 +13,11 @@ import { startWorld, type World } from '../../cli/operations/sandbox/world.ts';
 import { executionName, validatorId, type ExecutionName } from '../../core/safety/ids.ts';
 import { operatorArns } from '../../local/cloud.ts';
 import { releasedTree, releases, type Release } from './tree.ts';
+import { waitUntil } from '../support/wait.ts';
 
 /** Each release's command line, from the git history, reads an approved move of the current stack. */
 
 const id = validatorId.parse('drill');
-const until = (check: () => Promise<unknown>) =>
-  vi.waitUntil(check, { timeout: 120_000, interval: 500 });
 
 let world: World;
 let close: (() => Promise<void>) | undefined;
@@ -40,15 +39,15 @@ beforeAll(async () => {
   });
   const requester = world.getContext('requester');
   const approver = world.getContext('approver');
-  await until(() => world.chain.firstSignedAbove(0));
-  await until(async () => (await requester.records.readReport(id, world.birch.id))?.synced);
+  await waitUntil(() => world.chain.firstSignedAbove(0));
+  await waitUntil(async () => (await requester.records.readReport(id, world.birch.id))?.synced);
   const moving = failover(requester, id, { kind: 'switchover', reason: 'Upgrade.', wait: true });
-  await until(() => approver.approvals.waiting(id));
+  await waitUntil(() => approver.approvals.waiting(id));
   await submitDecision(approver, id, { answer: 'approve', purpose: 'approval' });
   execution = executionName.parse((await moving).json['execution']);
-}, 300_000);
+});
 
-afterAll(() => close?.(), 60_000);
+afterAll(() => close?.());
 
 /** @returns its JSON output. @throws unless it exits with 0. */
 const runReleased = async (release: Release, ...args: string[]): Promise<unknown> => {

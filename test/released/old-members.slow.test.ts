@@ -20,6 +20,7 @@ import { FakeRpc } from '../support/chains/fake-rpc.ts';
 import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample } from './stored.ts';
 import { releasedTree, releases } from './tree.ts';
+import { hangMs } from '../support/wait.ts';
 
 /**
  * Active-active signing during an upgrade. A release's guard, with the membership that the release
@@ -122,7 +123,7 @@ const startMember = async (
 };
 
 const waitForSigning = (node: NodeId, signing: boolean): Promise<unknown> =>
-  until(systemClock, 60_000, `signing ${signing} on ${node}`, async () => {
+  until(systemClock, hangMs, `signing ${signing} on ${node}`, async () => {
     return (await records().readReport(hub, node))?.signing === signing;
   });
 

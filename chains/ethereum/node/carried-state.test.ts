@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import {
   folder,
@@ -21,6 +20,7 @@ import { KeymanagerDriver } from './driver-keymanager.ts';
 import { toHistory } from '../protocol/eip3076.ts';
 import { loadBls } from '../keys/bls.ts';
 import { SignerHost } from './signer/host.ts';
+import { patientClock } from '../../../test/support/patient-clock.ts';
 
 useEthereumFolder();
 
@@ -37,7 +37,7 @@ const loadSigner = async (): Promise<SignerHost['signer']> => {
     chain,
     stateDir: folder,
     state,
-    clock: systemClock,
+    clock: patientClock,
     isOpen: () => true,
   });
   signer.load(keyFile(), startingWatermark, await loadBls());
@@ -88,7 +88,7 @@ test('mode keymanager imports the carried state, and passes it on', async () => 
       timing: timing.parse({ stopMs: 7_000, leaseMs: 20_000 }),
     },
     state,
-    clock: systemClock,
+    clock: patientClock,
     systemctl: client.unit,
   });
   // A new guard demotes first, which removes watermark.json.

@@ -1,9 +1,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { timing } from '../../../core/safety/timing.ts';
 import { freePort } from '../../../local/loopback.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeBeaconState, serveBeacon } from '../../../test/support/chains/beacon.ts';
 import { t } from '../../../test/support/core.ts';
 import {
@@ -22,6 +21,8 @@ import type { Driver } from '../../interface/node/driver.ts';
 import { getNodeCode } from '../../registries/nodes.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
 import { IdleClient } from '../../../test/support/systemd/node-units.ts';
+import { waitFor, waitUntil } from '../../../test/support/wait.ts';
+import { patientClock } from '../../../test/support/patient-clock.ts';
 
 /** The guard as the signer, seen by a client on the node: over HTTP, on both holder and standby. */
 
@@ -56,7 +57,7 @@ const createDriver = async (chain: Record<string, unknown>): Promise<Driver> => 
       timing: timing.parse({}),
     },
     state: new StateFile(join(folder, 's', 'watermark.json')),
-    clock: systemClock,
+    clock: patientClock,
     systemctl: validatorClient.units,
     maySign: () => maySign,
   });
@@ -166,7 +167,7 @@ describe('while the chain justifies no epoch', () => {
     driver.declare?.(t(1)).acknowledged();
     expect(await wantsReport()).toBeUndefined();
     const waiting = sign(makeVoteRequest(4, 5));
-    await vi.waitUntil(wantsReport, 30_000);
+    await waitUntil(wantsReport);
     driver.declare?.(t(1)).acknowledged();
     expect(await waiting).toBe(200);
   });
@@ -220,7 +221,7 @@ describe('the configuration', () => {
 
 test('a standby reports a validator client that is down', async () => {
   await validatorClient.units.stop('client.service');
-  await vi.waitFor(async () => {
+  await waitFor(async () => {
     expect((await driver.health(false, never)).distress?.message).toEqual(
       wording('client.service', 'inactive'),
     );
@@ -229,5 +230,5 @@ test('a standby reports a validator client that is down', async () => {
 
 test('a crashed validator client is restarted', async () => {
   validatorClient.crash();
-  await vi.waitFor(() => expect(validatorClient.up).toBe(true), { timeout: 10_000 });
-}, 15_000);
+  await waitFor(() => expect(validatorClient.up).toBe(true));
+});

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { chainRoot, keyFile, publicKeys } from '../../../test/support/chains/ethereum.ts';
 import { t } from '../../../test/support/core.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
@@ -8,6 +7,7 @@ import { invalidateTermRecord } from '../../shared/node/term-record.ts';
 import { StateFile } from '../../shared/signer/watermark-file.ts';
 import { SignerDriver } from './driver-signer.ts';
 import { HistoryStore } from './signer/store.ts';
+import { patientClock } from '../../../test/support/patient-clock.ts';
 
 const at = (target: number) => ({ kind: 'eip3076', slot: 0, source: 1, target }) as const;
 const openState = (stateDir: string) => new StateFile(join(stateDir, 'watermark.json'));
@@ -21,7 +21,7 @@ const holdTerm = async (
   const driver = new SignerDriver({
     config: { chain, paths: { stateDir } } as never,
     state: openState(stateDir),
-    clock: systemClock,
+    clock: patientClock,
     maySign: () => true,
   });
   driver.prepare(at(target), t(term), continues && Buffer.from(JSON.stringify({ continues })));

@@ -107,7 +107,7 @@ test('Lighthouse gets 1,000 keys in 40 minutes, and the guard shows that it is n
   expect(publicKeys.filter((key) => client.wouldVote(key, 6_999, 7_000))).toEqual([]);
   expect(publicKeys.filter((key) => client.wouldVote(key, 7_000, 7_001))).toEqual(publicKeys);
   expect((await driver.health(true, signal)).distress).toBe(null);
-}, 120_000);
+});
 
 test('Prysm gets its keys in one request, with more time for a large set', async () => {
   const { client, activate, spend } = await setUp('Prysm', 101);

@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { createSelfSigned } from '../../../test/support/certificate.ts';
 import {
   chainRoot,
@@ -13,6 +12,7 @@ import { TlsServer } from '../../../test/support/tls-server.ts';
 import { node } from '../config.ts';
 import { ethereum } from '../index.ts';
 import { Keymanager } from './keymanager.ts';
+import { patientClock } from '../../../test/support/patient-clock.ts';
 
 useEthereumFolder();
 
@@ -27,7 +27,7 @@ describe('a keymanager behind TLS', () => {
     const caFile = join(folder, 'ca.pem');
     writeFileSync(caFile, trusted ?? '');
     const place = { url: server.url, tokenFile: null, caFile: trusted && caFile };
-    return new Keymanager({ ...place, clock: systemClock, timeoutMs: 30_000 }).listLoaded(
+    return new Keymanager({ ...place, clock: patientClock, timeoutMs: 30_000 }).listLoaded(
       publicKeys,
     );
   };

@@ -3,7 +3,6 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { nodeId, type NodeId } from '../../../core/safety/ids.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { amber, birch, v } from '../../../test/support/core.ts';
 import {
   makeBlockRequest,
@@ -23,6 +22,7 @@ import { wording } from '../../../test/support/message-matchers.ts';
 import type { EthereumNode } from '../config.ts';
 import { buildLanes } from '../protocol/lanes.ts';
 import { EthereumMemberDriver } from './member-driver.ts';
+import { patientClock } from '../../../test/support/patient-clock.ts';
 
 useEthereumFolder();
 
@@ -63,7 +63,7 @@ const createDriver = (
   const driver = new EthereumMemberDriver({
     config: { validator: v, node, chain, paths: { stateDir } },
     state: new StateFile(join(stateDir, 'watermark.json')),
-    clock: systemClock,
+    clock: patientClock,
     maySign: options.maySign ?? (() => true),
     claim: (claim) => arbiter.claim(claim),
   });

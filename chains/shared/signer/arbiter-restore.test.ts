@@ -2,7 +2,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { amber, birch, v } from '../../../test/support/core.ts';
 import {
   chainRoot,
@@ -25,6 +24,7 @@ import { node as ethereumNode } from '../../ethereum/config.ts';
 import { buildLanes } from '../../ethereum/protocol/lanes.ts';
 import { EthereumMemberDriver } from '../../ethereum/node/member-driver.ts';
 import { StateFile } from './watermark-file.ts';
+import { patientClock } from '../../../test/support/patient-clock.ts';
 
 /**
  * The arbiter's table is restored from a backup, and a member restarts. No duty that another member
@@ -41,8 +41,8 @@ const signerOn = (node: NodeId): MemberSigner => {
     node,
     state: new StateFile(join(dir, node, 'watermark.json')),
     claim,
-    clock: systemClock,
-    memory: new ArbiterVersions({ stateDir: join(dir, node), clock: systemClock }),
+    clock: patientClock,
+    memory: new ArbiterVersions({ stateDir: join(dir, node), clock: patientClock }),
   });
   signer.load(Buffer.from(seed));
   return signer;
@@ -114,7 +114,7 @@ test('on Ethereum, a vote that lost for an epoch cannot win there after a restor
     const driver = new EthereumMemberDriver({
       config: { validator: v, node, chain, paths: { stateDir } },
       state,
-      clock: systemClock,
+      clock: patientClock,
       maySign: () => true,
       claim,
     });

@@ -40,7 +40,7 @@ const setUp = async () => {
   );
   const flush = async (): Promise<void> => {
     outbox.flush();
-    await expect.poll(() => outbox.countPending(), { interval: 2, timeout: 30_000 }).toBe(0);
+    await expect.poll(() => outbox.countPending(), { interval: 2 }).toBe(0);
   };
   return { time, clock, receivers, outbox, flush };
 };

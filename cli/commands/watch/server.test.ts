@@ -196,11 +196,9 @@ describe('the pages', () => {
     const stream = await open('/events?of=/validator/hub');
     let events = '';
     stream.setEncoding('utf8').on('data', (chunk: string) => (events += chunk));
-    await expect.poll(() => events, { timeout: 10_000 }).toContain('event: still');
+    await expect.poll(() => events).toContain('event: still');
     state.view = makeWatchView([makeWatched('hub', watchedStates.down)]);
-    await expect
-      .poll(() => events, { timeout: 10_000 })
-      .toMatch(/event: page.*event: page.*critical/s);
+    await expect.poll(() => events).toMatch(/event: page.*event: page.*critical/s);
     await Promise.all([server.close(), once(stream, 'end')]);
     expect(events.match(/^event: (page|away)/gm)).toEqual([
       'event: page',

@@ -62,7 +62,7 @@ test('the bundled guard runs on the machine’s own Node, and nothing is written
   // A silent systemd is not a machine without units.
   await expect(discover({ guard, kind: 'near' })).rejects.toThrow('systemd');
   expect(existsSync(join(root, 'opt'))).toBe(false);
-}, 120_000);
+});
 
 test.each(['x86_64', 'aarch64'])('a machine of type %s gets its Node once', async (machine) => {
   const { writeProgram, discover, uploads, listLeft } = createMachine();

@@ -13,6 +13,7 @@ import {
 import { delimiter, join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { tempDirForTest } from '../../support/temp-dir.ts';
+import { hangMs } from '../../support/wait.ts';
 
 /**
  * What guard/install.sh rejects before it writes anything. test/system/rig/install.rig.test.ts
@@ -93,7 +94,7 @@ const install = (
     ...more,
   ];
   const env = { PATH: [dir, process.env['PATH'] ?? ''].join(delimiter), NODE: process.execPath };
-  const { status, stderr } = spawnSync('/bin/sh', argv, { env, encoding: 'utf8', timeout: 20_000 });
+  const { status, stderr } = spawnSync('/bin/sh', argv, { env, encoding: 'utf8', timeout: hangMs });
   return { code: status, output: stderr, writes: existsSync(join(dir, 'writes')) };
 };
 

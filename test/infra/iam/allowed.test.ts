@@ -16,7 +16,7 @@ let evaluated: readonly EvaluatedRequest[] = [];
 beforeAll(async () => {
   recorder = await record(Number(process.env['IAM_SEEDS'] ?? 4));
   evaluated = await recorder.answers();
-}, 120_000);
+});
 
 const describeCall = ({ who, question }: EvaluatedRequest): string =>
   [

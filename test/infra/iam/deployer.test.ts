@@ -78,11 +78,11 @@ test("can change every resource of its stack except the operators' roles", async
   expect(await filterByDecision(false, listUpdateCalls(own))).toEqual(
     ['requester', 'approver', 'custodian', 'deployer'].map((item) => roleArn(`baton-${item}`)),
   );
-}, 60_000);
+});
 
 test('can change no resource of the other stack', async () => {
   expect(await filterByDecision(true, listUpdateCalls(neighbour))).toEqual([]);
-}, 60_000);
+});
 
 test('functions and log groups carry the tag that the policy requires', () => {
   const tagged = Object.values(own.resolved.resources).filter(({ Type }) =>

@@ -102,7 +102,7 @@ const threeRoles = ['requester', 'approver', 'custodian'];
 describe.each([
   ['Two people with IAM users', {}, threeRoles],
   ['Alone with an IAM user', alone, ['operator']],
-])('%s', { timeout: 60_000 }, (heading, parameters, roles) => {
+])('%s', (heading, parameters, roles) => {
   const stack = resolveStack(parameters);
   const people = new People(stack);
   for (const user of ['robin', 'alex', 'mallory']) people.createUser(user);
@@ -158,7 +158,7 @@ const prepareIdentityCenter = (stack: Stack, heading: string): People => {
 describe.each([
   ['Two people with Identity Center', {}, threeRoles],
   ['Alone with Identity Center', alone, ['operator']],
-])('%s', { timeout: 60_000 }, (heading, parameters, roles) => {
+])('%s', (heading, parameters, roles) => {
   const stack = resolveStack({ ...parameters, CreateHumanRoles: 'false' });
   const people = prepareIdentityCenter(stack, heading);
   const profiles = readProfiles('Sign in with Identity Center', roles);
@@ -188,7 +188,7 @@ describe.each([
   );
 });
 
-describe('without SingleOperator', { timeout: 60_000 }, () => {
+describe('without SingleOperator', () => {
   const stack = resolveStack();
 
   test('the operator’s permission set can neither request, answer nor use the key', async () => {
@@ -211,7 +211,6 @@ test.each(['Requester', 'Approver', 'Custodian'])(
       expectedPowers[name.toLowerCase()],
     );
   },
-  60_000,
 );
 
 test('the deployer can neither change the operator’s role nor join its group', async () => {
@@ -226,4 +225,4 @@ test('the deployer can neither change the operator’s role nor join its group',
       false,
     );
   }
-}, 60_000);
+});

@@ -50,7 +50,7 @@ const holding = (...policies: string[]): Identity => ({
   tags: { 'baton-node': 'i-0a11ce0000000001', 'baton-validator': 'hub-1' },
 });
 
-describe('a machine', { timeout: 60_000 }, () => {
+describe('a machine', () => {
   const core = 'AmazonSSMManagedInstanceCore';
   const agent = 'CloudWatchAgentServerPolicy';
 
@@ -82,7 +82,7 @@ describe('a machine', { timeout: 60_000 }, () => {
   });
 });
 
-describe('an operator', { timeout: 60_000 }, () => {
+describe('an operator', () => {
   const own: Record<string, string[]> = {
     RequesterPolicy: ['request'],
     ApproverPolicy: ['answer'],
@@ -121,7 +121,7 @@ describe('an operator', { timeout: 60_000 }, () => {
   });
 });
 
-test('each power belongs to exactly these roles of the stack', { timeout: 60_000 }, async () => {
+test('each power belongs to exactly these roles of the stack', async () => {
   const holders: Record<string, string[]> = {};
   for (const role of Object.keys(home.roleArn).sort()) {
     for (const power of await listPowers({ role })) {

@@ -20,6 +20,7 @@ import { alex, makeApproval, sam, v } from '../../support/core.ts';
 import { toFactories, FakeWorld } from '../../support/deps.ts';
 import { computeAuthorization } from '../../support/aws/sigv4.ts';
 import { wording } from '../../support/message-matchers.ts';
+import { ManualTimeouts, patientClock } from '../../support/patient-clock.ts';
 
 /** The client, the gateway that verifies its signature, and the real handler behind the gateway. */
 
@@ -78,7 +79,7 @@ const createClient = (
   new ApprovalsEndpoint({
     url: api.url,
     region: options.region ?? region,
-    clock: options.clock ?? systemClock,
+    clock: options.clock ?? patientClock,
     credentials: async () => keys,
   });
 const listApprovers = (): string[] =>
@@ -198,7 +199,10 @@ describe('a request without a valid signature never reaches the function', () =>
     [290_000, true],
     [301_000, false],
   ])('a clock that is off by %i ms: %s', async (offMs, taken) => {
-    const clock = { ...systemClock, epochMs: () => epochMs(systemClock.epochMs() + offMs) };
+    const nowMs = systemClock.epochMs();
+    await api.close();
+    await open({ clock: { ...systemClock, epochMs: () => nowMs } });
+    const clock = { ...patientClock, epochMs: () => epochMs(nowMs + offMs) };
     const given = createClient(alexKeys, { clock }).submit(request);
     if (taken) expect(await given).toMatchObject({ counted: 1 });
     else await expect(given).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
@@ -294,18 +298,15 @@ describe('the gateway', () => {
 test('a client that gets no response times out on each try, and reports that the decision may have been counted', async () => {
   await api.close();
   let attempts = 0;
+  const timeouts = new ManualTimeouts();
   await open({
     invoke: () => {
       attempts += 1;
+      timeouts.expire();
       return new Promise(() => undefined);
     },
   });
-  // Twenty seconds pass in fifty milliseconds.
-  const clock: Clock = {
-    ...systemClock,
-    timeout: () => AbortSignal.timeout(50),
-    sleep: async () => undefined,
-  };
+  const clock: Clock = { ...impatientClock, timeout: timeouts.timeout };
   await expect(createClient(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
     code: 'LeaseUnreachable',
     message: wording('TimeoutError'),

@@ -23,11 +23,11 @@ import { LocalKms } from '../../../local/aws/kms.ts';
 import { LocalSigning } from '../../../local/aws/kms-signing.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../../local/aws/server.ts';
 import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
 import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, birch, cedar, v } from '../../support/core.ts';
 import { block, dir, useFolder, vote } from '../../support/chains/privval.ts';
 import { wording } from '../../support/message-matchers.ts';
+import { patientClock } from '../../support/patient-clock.ts';
 
 /**
  * Three members sign with a key held in KMS, through the real SDK client and a fake KMS that
@@ -39,7 +39,7 @@ useFolder();
 const nodeArn = (node: string): string => `arn:aws:sts::123456789012:assumed-role/node/${node}`;
 const allowedActions = ['Sign', 'GetPublicKey'];
 const signing = new LocalSigning({
-  clock: systemClock,
+  clock: patientClock,
   region: 'us-east-1',
   account: '123456789012',
   policy: {
@@ -60,7 +60,7 @@ const kmsAs = (arn: string): KMSClient =>
 
 beforeAll(async () => {
   server = await startAwsServer([
-    new LocalKms({ clock: systemClock, keyId: 'key', grantDelayMs: 1, policy: {}, signing }),
+    new LocalKms({ clock: patientClock, keyId: 'key', grantDelayMs: 1, policy: {}, signing }),
   ]);
   dynamo = await startDynamo('baton');
 });
@@ -201,7 +201,7 @@ const startMember = async (
   const driver = new CometbftMemberDriver({
     config: { validator: v, node, chain, paths: { stateDir: dir } },
     state: new StateFile(join(dir, `${node}.json`)),
-    clock: systemClock,
+    clock: patientClock,
     maySign: () => true,
     claim: (claim, signal) => options.arbiter.claim(claim, signal),
     dial: (options) => {

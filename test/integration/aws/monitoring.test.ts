@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { durationMs, epochMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
@@ -6,6 +6,7 @@ import { PolicyEnforcer } from '../../infra/iam/policy-enforcer.ts';
 import { collectPolicies, type Policy } from '../../infra/iam/stack.ts';
 import { localSns, type Published } from '../../../local/aws/sts-sns.ts';
 import { createMonitoring } from '../../../local/monitoring.ts';
+import { waitFor, waitUntil } from '../../support/wait.ts';
 
 const deployment = loadLocalDeployment();
 const startMs = 1_800_000_000_000;
@@ -57,24 +58,23 @@ test('a function’s line and its metric become readable after a delay', async (
   const { listener, logs, metrics, advance } = start();
   listener.onOutput('baton-watch', [metricLine]);
   const read = () => logs.handle('GetLogEvents', stream);
-  expect(await vi.waitFor(read, 20_000)).toEqual({ events: [] });
+  expect(await waitFor(read)).toEqual({ events: [] });
   expect(metrics.sum(query)).toEqual([]);
   advance();
   expect(await read()).toMatchObject({ events: [{ message: metricLine }] });
   expect(metrics.sum(query)).toEqual([{ Timestamp: startMs / 1_000, Sum: 3 }]);
   expect(metrics.sum({ ...query, Dimensions: [] })).toEqual([]);
-}, 30_000);
+});
 
 test.each(['OwnLog', 'ThroughServices', 'Logs'])(
   'without the statement %s, the line and its metric are lost',
   async (sid) => {
     const { listener, metrics, enforcer, advance } = start(withoutStatement(sid));
     listener.onOutput('baton-watch', [metricLine]);
-    await vi.waitUntil(() => enforcer.refused.size > 0, 20_000);
+    await waitUntil(() => enforcer.refused.size > 0);
     advance();
     expect(metrics.sum(query)).toEqual([]);
   },
-  30_000,
 );
 
 test.each([

@@ -27,6 +27,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { amber, birch, cedar, t, v } from '../../support/core.ts';
 import { wording } from '../../support/message-matchers.ts';
+import { hangMs, waitFor } from '../../support/wait.ts';
 
 /** The adapters with real SDK clients, against fake services that enforce AWS's rules. */
 
@@ -66,14 +67,12 @@ const clientOptions = (arn: string) => ({
 });
 const createKeys = (arn: string): Keys =>
   new Keys({ client: new KMSClient(clientOptions(arn)), keyId: 'key' });
-const eventually = async <T>(read: () => Promise<T>, done: (value: T) => boolean): Promise<T> => {
-  for (let tries = 0; tries < 200; tries += 1) {
+const eventually = <T>(read: () => Promise<T>, done: (value: T) => boolean): Promise<T> =>
+  waitFor(async () => {
     const value = await read();
-    if (done(value)) return value;
-    await systemClock.sleep(durationMs(10));
-  }
-  throw new Error('timed out waiting for the condition');
-};
+    expect(value).toSatisfy(done);
+    return value;
+  }, 10);
 
 /** An instance stays in `stopping` until the test resolves this, however slow the machine is. */
 const settled = Promise.withResolvers<void>();
@@ -350,7 +349,7 @@ describe("doctor's queries", () => {
   };
   test('get responses over HTTP', async () => {
     const reader = createReader();
-    const signal = systemClock.timeout(durationMs(10_000));
+    const signal = systemClock.timeout(durationMs(hangMs));
     expect(await reader.document('baton-fence', signal)).toEqual(
       JSON.parse(
         JSON.stringify(fenceDocument).replace('"timeoutSeconds":60', '"timeoutSeconds":"60"'),
@@ -367,7 +366,7 @@ describe("doctor's queries", () => {
   });
   test('report no response for a service that is not available', async () => {
     const reader = createReader();
-    const signal = systemClock.timeout(durationMs(10_000));
+    const signal = systemClock.timeout(durationMs(hangMs));
     expect(await reader.document('baton-other', signal)).toBeNull();
     const settled = await Promise.allSettled([reader.alarms(signal), reader.schedules(signal)]);
     expect(settled).toEqual(

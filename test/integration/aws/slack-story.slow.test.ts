@@ -19,6 +19,7 @@ import {
 import { SlackGateway } from '../../support/alerts/slack-gateway.ts';
 import { makeBaselines } from '../../support/cli/stop-signing.ts';
 import { wording } from '../../support/message-matchers.ts';
+import { waitUntil } from '../../support/wait.ts';
 
 /**
  * An approval in Slack from start to end: the request, decisions by button, dialog or command line,
@@ -256,9 +257,11 @@ describe('when Slack', () => {
     const id = await requestDecision();
     const [button] = buttons();
     fakeSlack().silent = true;
-    const startMs = systemClock.monotonicMs();
-    expect(await click('U0ALEX', button)).toEqual(done);
-    expect(systemClock.monotonicMs() - startMs).toBeLessThan(3_000);
+    const { length } = fakeSlack().calls;
+    const response = click('U0ALEX', button);
+    await waitUntil(() => fakeSlack().calls.length > length);
+    gateway.timeouts.expire({ shorterThanMs: 3_000 });
+    expect(await response).toEqual(done);
     expect((await record(id))?.decisions.length).toBe(1);
     fakeSlack().silent = false;
   });

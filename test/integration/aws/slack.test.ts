@@ -22,6 +22,7 @@ import {
   team,
 } from '../../support/alerts/slack.ts';
 import { wording } from '../../support/message-matchers.ts';
+import { patientClock } from '../../support/patient-clock.ts';
 
 /**
  * A fake Slack, the gateway, the real functions and the real client: from the approval request to
@@ -68,11 +69,11 @@ beforeEach(async () => {
   const slackSettings = new SlackParameter({
     client: client as never,
     name: '/baton/slack',
-    clock: systemClock,
+    clock: patientClock,
   });
   const real = new Slack({
     settings: slackSettings,
-    clock: systemClock,
+    clock: patientClock,
     api: `${fakeSlack.url}/api`,
   });
   // A click's response URL must be on Slack's own host, so redirect the reply to the fake.
@@ -80,7 +81,7 @@ beforeEach(async () => {
     real.reply(`${fakeSlack.url}/actions`, text, signal);
   const deps = {
     ...world.deps(),
-    clock: systemClock,
+    clock: patientClock,
     slackSettings,
     slack: {
       post: real.post.bind(real),
@@ -98,7 +99,7 @@ beforeEach(async () => {
   );
   api = await startApprovalsApi({
     region: 'us-east-1',
-    clock: systemClock,
+    clock: patientClock,
     holder: () => undefined,
     invoke: () => Promise.reject(new Error('the other route')),
     invokeSlack: async (event) => ({
@@ -217,7 +218,7 @@ describe('the gateway passes only a POST to the route, and the function accepts 
     const none = () => Promise.reject(new Error('nothing is called'));
     api = await startApprovalsApi({
       region: 'us-east-1',
-      clock: systemClock,
+      clock: patientClock,
       holder: () => undefined,
       invoke: none,
     });

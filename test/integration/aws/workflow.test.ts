@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { DecisionSender } from '../../../adapters/aws/workflow/task-tokens.ts';
 import { Workflow } from '../../../adapters/aws/workflow/workflow.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { loadDefinition } from '../../../local/asl/definition.ts';
 import { TaskTokens } from '../../../local/asl/tokens.ts';
 import { startAwsServer, type AwsServer } from '../../../local/aws/server.ts';
@@ -13,6 +12,7 @@ import { LocalStates } from '../../../local/aws/states.ts';
 import { LambdaPool } from '../../../local/lambda/pool.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { run } from '../../support/core.ts';
+import { hangMs, waitUntil } from '../../support/wait.ts';
 
 /**
  * The workflow adapter with the real client, against executions whose tasks run in the Lambda
@@ -32,14 +32,14 @@ const states = {
     Type: 'Task',
     Resource: 'arn:aws:states:::lambda:invoke.waitForTaskToken',
     Arguments: { token: '{% $states.context.Task.Token %}' },
-    TimeoutSeconds: 20,
+    TimeoutSeconds: hangMs / 1_000,
     Next: 'Work',
   },
   Work: {
     Type: 'Task',
     Resource: 'arn:aws:states:::lambda:invoke',
     Arguments: { Payload: '{% $states.input %}' },
-    TimeoutSeconds: 20,
+    TimeoutSeconds: hangMs / 1_000,
     Output: '{% $states.result %}',
     End: true,
   },
@@ -56,17 +56,13 @@ const ends: unknown[] = [];
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'wf-'));
   writeFileSync(join(dir, 'index.mjs'), bundle);
+  const spec = { file: join(dir, 'index.mjs'), exported: 'handler', env: {} };
   pool = new LambdaPool({
     clock: systemClock,
     logFile: join(dir, 'log'),
     functions: [
-      {
-        name: 'work',
-        file: join(dir, 'index.mjs'),
-        exported: 'handler',
-        env: {},
-        timeoutMs: 1_000,
-      },
+      { ...spec, name: 'work', timeoutMs: hangMs },
+      { ...spec, name: 'hasty', timeoutMs: 100 },
     ],
   });
   await pool.start();
@@ -89,7 +85,8 @@ beforeAll(async () => {
         given.push((args as { token: string }).token);
         return { ok: true, result: {} };
       }
-      const result = await pool.invoke('work', (args as { Payload: unknown }).Payload);
+      const { Payload: event } = args as { Payload: { do?: string } };
+      const result = await pool.invoke(event.do === 'hang' ? 'hasty' : 'work', event);
       return result.ok
         ? { ok: true, result: result.payload }
         : { ok: false, error: result.errorType, cause: result.errorMessage };
@@ -111,29 +108,22 @@ afterAll(async () => {
   await server.close();
   rmSync(dir, { recursive: true, force: true });
 });
-const until = async (isDone: () => Promise<boolean>): Promise<void> => {
-  for (let tries = 0; tries < 200; tries += 1) {
-    if (await isDone()) return;
-    await systemClock.sleep(durationMs(20));
-  }
-  throw new Error('timed out waiting for the condition');
-};
 const startAndRespond = async (name: string, result: Record<string, unknown>): Promise<void> => {
   const before = given.length;
   await workflow.start({ name: run(name), input: {} });
-  await until(async () => given.length > before);
+  await waitUntil(async () => given.length > before);
   await tasks.sendAnswer(given.at(-1) ?? '', result);
-  await until(async () => !(await workflow.isRunning(run(name))));
+  await waitUntil(async () => !(await workflow.isRunning(run(name))));
 };
 
 test('an execution starts once, waits for its task result, runs its function and returns its history', async () => {
   expect(await workflow.start({ name: run('one'), input: { a: 1 } })).toBe(true);
-  await until(async () => given.length > 0);
+  await waitUntil(async () => given.length > 0);
   expect(await workflow.isRunning(run('one'))).toBe(true);
   expect([await workflow.running(), ends]).toEqual([['one'], []]);
   expect(await workflow.start({ name: run('one'), input: { a: 2 } })).toBe(false);
   await tasks.sendAnswer(given[0] ?? '', { go: true });
-  await until(async () => !(await workflow.isRunning(run('one'))));
+  await waitUntil(async () => !(await workflow.isRunning(run('one'))));
   expect(await workflow.running()).toEqual([]);
   expect(ends).toMatchObject([
     {

@@ -95,7 +95,7 @@ const printFailure = (attempt: Promise<unknown>): Promise<string> =>
     ({ reason, message, fix }: BatonError) => `${reason}: ${message}\nnext: ${fix}`,
   );
 
-describe('a profile for an IAM user', { timeout: 60_000 }, () => {
+describe('a profile for an IAM user', () => {
   test('gives a session in the user’s name, once for each code', async () => {
     const code = people.nextCode(device);
     expect(await localProfiles.identify('custodian', code)).toBe(
@@ -300,7 +300,7 @@ const check = async (
   return (await checkProfiles(context, only)).map(({ state, sentence }) => `${state}: ${sentence}`);
 };
 
-describe('doctor’s check of the profiles', { timeout: 60_000 }, () => {
+describe('doctor’s check of the profiles', () => {
   test('tries each at a terminal, and skips those of other stacks and accounts', async () => {
     appendFileSync(
       config,
@@ -366,4 +366,4 @@ test('doctor prompts for codes only with --all, and a broken profile is a warnin
     (await checkPeople(context, { all })).findings.slice(1).map(({ state }) => state);
   expect(await listStates(false)).toEqual(['unchecked', 'unchecked', 'unchecked']);
   expect(await listStates(true)).toEqual(['ok', 'ok', 'warn']);
-}, 60_000);
+});

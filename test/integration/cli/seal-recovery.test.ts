@@ -81,7 +81,7 @@ test.each<[string, object, () => string[] | Promise<string[]>]>([
   ],
 ])(
   'the recovery copy of %s seals the same key, encrypted or not',
-  { timeout: 90_000 },
+
   async (_, chain, write) => {
     const { folder, identity, to } = await createRecovery();
     const named = ['--file', writeValidators({ chain, vantages: await serveNothing() })];

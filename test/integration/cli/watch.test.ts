@@ -6,7 +6,7 @@ import { createServer as createHttp2Server } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { watchJson } from '../../../cli/commands/watch/json.ts';
@@ -19,7 +19,6 @@ import { toStableText } from '../../support/wording.ts';
 /** `baton watch` as a real process, against servers on loopback. */
 
 const baton = [process.execPath, join(root, 'cli', 'baton.ts'), 'watch'];
-const patiently = { timeout: 60_000, interval: 50 };
 const webhookSecret = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
 const outagePage = hashJson(JSON.stringify(['NotSigning', 'hub-0'])).slice(0, 32);
 
@@ -53,7 +52,7 @@ const setUp = async () => {
     child.stderr.setEncoding('utf8').on('data', (piece: string) => (output.err += piece));
     const ended = once(child, 'close').then(([code]) => ({ code: code as number, ...output }));
     const waitFor = (expected: string | RegExp): Promise<void> =>
-      vi.waitFor(() => expect(output.out + output.err).toMatch(expected), patiently);
+      expect.poll(() => output.out + output.err).toMatch(expected);
     return { child, output, ended, waitFor };
   };
   const run = (...args: string[]) => start([...baton, ...args]).ended;
@@ -156,7 +155,7 @@ test('an alert survives SIGKILL, and a second watcher is refused', async () => {
   writeFleet([0, 1]);
   chain.stop(0);
   const first = start(command, env);
-  await expect.poll(listOutages, patiently).toHaveLength(1);
+  await expect.poll(listOutages).toHaveLength(1);
   // It logs the subject once it has saved the delivery.
   await first.waitFor(String(listOutages()[0]?.subject));
   expect(await run()).toMatchObject({
@@ -184,7 +183,7 @@ test('an alert survives SIGKILL, and a second watcher is refused', async () => {
 
   writeFleet([1]);
   const third = start(command, env);
-  await expect.poll(listOutages, patiently).toMatchObject([{ over: false }, { over: true }]);
+  await expect.poll(listOutages).toMatchObject([{ over: false }, { over: true }]);
   await third.waitFor(String(listOutages()[1]?.subject));
 });
 
@@ -205,7 +204,7 @@ test('SIGHUP and --save reload a running watch, unless a file is invalid', async
   watch.child.kill('SIGHUP');
   await watch.waitFor('"added":["hub-1"]');
   chain.stop(1);
-  await expect.poll(() => count(/^\/chat .*hub-1/), patiently).toBeGreaterThan(0);
+  await expect.poll(() => count(/^\/chat .*hub-1/)).toBeGreaterThan(0);
   expect(count(/^\/pager/)).toBe(0);
 
   const args = ['--rpc', rpc, '--validator', chain.members[2]?.address ?? '', '--save'];
@@ -224,7 +223,7 @@ test('at a terminal SIGHUP reloads, and the watch stops when the terminal closes
   await terminal.waitFor(/hub-1 [^\n]*healthy/);
   terminal.child.kill('SIGKILL');
   // Only an orderly stop removes the socket.
-  await expect.poll(() => existsSync(join(cwd, 'state.json.lock')), patiently).toBe(false);
+  await expect.poll(() => existsSync(join(cwd, 'state.json.lock'))).toBe(false);
 });
 
 test('--test-alert reports each destination', async () => {

@@ -262,17 +262,13 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       },
       'not a folder of Baton',
     ],
-  ])(
-    '%s gives no proof',
-    (_, change, reason) => {
-      change();
-      const { code, last } = run('fence');
-      expect(code).toBe(1);
-      expect(last).toMatchObject({ ok: false, reason: expect.stringContaining(reason) as string });
-      expect(fenceOutput.safeParse(last).success).toBe(false);
-    },
-    20_000,
-  );
+  ])('%s gives no proof', (_, change, reason) => {
+    change();
+    const { code, last } = run('fence');
+    expect(code).toBe(1);
+    expect(last).toMatchObject({ ok: false, reason: expect.stringContaining(reason) as string });
+    expect(fenceOutput.safeParse(last).success).toBe(false);
+  });
   test('a process that outlived its unit is killed, even without task accounting', async () => {
     const left = spawn('sleep', ['60']);
     const gone = once(left, 'exit');
@@ -280,7 +276,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     // The kernel would empty the process list. The fake's list stays, so there is no proof.
     expect(run('fence')).toMatchObject({ code: 1, last: { ok: false } });
     expect(await gone).toEqual([null, 'SIGKILL']);
-  }, 20_000);
+  });
   test('a process in a unit with a longer name is not mistaken for ours', () => {
     node.inCgroup('system.slice/ax.service', impossiblePid);
     expect(run('fence')).toMatchObject({ code: 0, last: { ok: true } });
@@ -303,7 +299,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       writeWatermark(text);
       expect(run('fence').last).toMatchObject({ ok: true, watermark: null });
     }
-  }, 20_000);
+  });
   test('rejoin restarts the guard, not the validator', () => {
     run('fence');
     expect(run('rejoin')).toMatchObject({

@@ -7,6 +7,7 @@ import { Worker } from 'node:worker_threads';
 import { getScript } from '../../../local/aws/ssm.ts';
 import { formatFacts } from '../../../core/guard/installed-facts.ts';
 import { loadSsmDocument, makeEnvironment, toScriptResult, type ScriptResult } from './document.ts';
+import { hangMs } from '../../support/wait.ts';
 
 /**
  * The oldest systemd that Baton supports (RHEL 8), those of Debian 11 and 12, and a current
@@ -147,7 +148,7 @@ export class FakeNode {
     return spawnSync('/bin/sh', ['-c', script, 'sh', ...args], {
       env,
       encoding: 'utf8',
-      timeout: 20_000,
+      timeout: hangMs,
     });
   }
 

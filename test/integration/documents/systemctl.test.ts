@@ -5,6 +5,7 @@ import { createHangUp } from '../../../chains/near/node/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { runCommand, Systemctl } from '../../../adapters/os/commands.ts';
 import { FakeNode, systemdVersions } from './fake-node.ts';
+import { hangMs } from '../../support/wait.ts';
 
 /** The guard's systemctl commands, against each systemd version. */
 
@@ -25,7 +26,7 @@ describe.each(systemdVersions)('systemd %i', (version) => {
     node.remove();
   });
 
-  const timeoutMs = 10_000;
+  const timeoutMs = hangMs;
   const log = (): string => readFileSync(join(node.root, 'state/log'), 'utf8');
   test('kills a unit that does not stop', async () => {
     node.state('x.service.stubborn');

@@ -6,6 +6,7 @@ import { toItem, type Table } from '../../../adapters/aws/stores/items.ts';
 import { validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
 import { localCredentials } from '../../../local/dynamo.ts';
 import { beforeAll, onTestFinished } from 'vitest';
+import { hangMs } from '../../support/wait.ts';
 
 /**
  * The harness of the conformance tests: any DynamoDB-compatible server, real SDK clients, and a
@@ -29,7 +30,7 @@ export const newValidatorId = (): ValidatorId => validatorId.parse(`v-${(count +
 export const createTestClient = (
   endpoint: string,
   maxAttempts = 1,
-  timeoutMs = 5_000,
+  timeoutMs = hangMs,
 ): DynamoDBClient =>
   new DynamoDBClient({
     ...localCredentials,
@@ -37,7 +38,6 @@ export const createTestClient = (
     maxAttempts,
     requestHandler: new NodeHttpHandler({
       requestTimeout: timeoutMs,
-      connectionTimeout: 2_000,
       throwOnRequestTimeout: true,
     }),
   });
@@ -52,7 +52,7 @@ export const useServer = (start: () => Promise<Server>): void => {
       harness.client.destroy();
       await server.close();
     };
-  }, 300_000);
+  });
 };
 
 /** @returns The endpoint of a server that accepts requests and never responds. */

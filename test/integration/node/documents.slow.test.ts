@@ -13,6 +13,7 @@ import {
   toScriptResult,
   type ScriptResult,
 } from '../documents/document.ts';
+import { hangMs } from '../../support/wait.ts';
 
 /**
  * The SSM documents on a drill's node, whose systemctl is as strict as the oldest version that
@@ -26,7 +27,7 @@ const run = async (document: string): Promise<ScriptResult> => {
   const { exitCode, stdout } = await node.run(
     getScript(loadSsmDocument(document)),
     makeEnvironment('hub-1'),
-    30_000,
+    hangMs,
   );
   return toScriptResult(exitCode, stdout);
 };
@@ -66,5 +67,5 @@ test('a fence proves its stop, twice, and the node rejoins', async () => {
   expect(await run('rejoin')).toMatchObject({ code: 0, last: { guardActive: 'active' } });
 });
 test('an option from a later systemctl is refused', async () => {
-  expect((await node.run('systemctl kill --kill-whom=all x.service', {}, 5_000)).exitCode).toBe(1);
+  expect((await node.run('systemctl kill --kill-whom=all x.service', {}, hangMs)).exitCode).toBe(1);
 });

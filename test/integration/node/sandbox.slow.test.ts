@@ -13,6 +13,7 @@ import { parseProperties, Systemctl } from '../../../adapters/os/commands.ts';
 import { renderSandboxUnits } from '../../../local/node/units.ts';
 import { systemdCases } from '../../support/systemd/cases.ts';
 import { openShellMachine, runCase } from '../../support/systemd/run-case.ts';
+import { hangMs, waitUntil } from '../../support/wait.ts';
 
 /**
  * The sandbox node must behave like systemd on a real machine, or a drill on it would prove
@@ -28,13 +29,6 @@ const isAlive = (pid: number): boolean => {
   } catch {
     return false;
   }
-};
-const until = async (isDone: () => Promise<boolean>): Promise<void> => {
-  for (let tries = 0; tries < 100; tries += 1) {
-    if (await isDone()) return;
-    await systemClock.sleep(durationMs(30));
-  }
-  throw new Error('timed out waiting for the condition');
 };
 const pids = (): number[] =>
   JSON.parse(readFileSync(join(root, 'run', 'pids.json'), 'utf8')) as number[];
@@ -55,7 +49,7 @@ test.each(['SIGINT', 'SIGHUP', 'SIGTERM'])('%s to the supervisor ends its units'
   const [unit = 0] = pids();
   const supervisor = /^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${unit}/status`, 'utf8'))?.[1];
   process.kill(Number(supervisor), name);
-  await until(async () => !isAlive(Number(supervisor)));
+  await waitUntil(() => !isAlive(Number(supervisor)));
   expect(isAlive(unit)).toBe(false);
 });
 
@@ -67,14 +61,14 @@ test('every poll of a known unit is answered without the supervisor', async () =
   node.unit('b.service', { argv: ['sh', '-c', `sleep 1000 # it's "$HOME", *`] });
   await node.systemctl('start', 'b.service');
   const show = async (options: string): Promise<string> =>
-    (await node.run(`systemctl show ${options} b.service`, {}, 5_000)).stdout;
+    (await node.run(`systemctl show ${options} b.service`, {}, hangMs)).stdout;
   const all = await show('');
   expect(all).toContain(`it's "$HOME", *`);
   node.freeze();
   expect(await show(`-p ${[...parseProperties(all).keys()].join(',')},Unknown`)).toBe(all);
   expect(await show('-p ActiveState --value')).toBe('active\n');
   const systemctl = new Systemctl({
-    timeoutMs: 5_000,
+    timeoutMs: hangMs,
     run: (argv, { timeoutMs }) => node.run(argv.join(' '), {}, timeoutMs),
   });
   expect(await systemctl.commandLines('b.service')).toEqual([expect.stringContaining('sleep')]);
@@ -92,7 +86,7 @@ test("a drill's validator is not restarted by systemd, and stops when its guard 
   node.dropIn(guard, units.guardDropIn);
   node.dropIn('a.service', units.validatorDropIn);
   const is = async (state: string): Promise<boolean> =>
-    (await node.run('systemctl show -p SubState a.service', {}, 5_000)).stdout.includes(state);
+    (await node.run('systemctl show -p SubState a.service', {}, hangMs)).stdout.includes(state);
   for (const [killed, state] of [
     ['a.service', 'failed'],
     [guard, 'dead'],
@@ -100,7 +94,7 @@ test("a drill's validator is not restarted by systemd, and stops when its guard 
     await node.systemctl('start', 'a.service');
     expect(await is('running')).toBe(true);
     await node.killUnit(killed);
-    await until(() => is(state));
+    await waitUntil(() => is(state));
   }
 });
 
@@ -110,7 +104,7 @@ describe('the machine', () => {
     const [pid = 0] = pids();
     await node.powerOff();
     expect([node.state(), node.reachable()]).toEqual(['stopped', false]);
-    await until(async () => !isAlive(pid));
+    await waitUntil(() => !isAlive(pid));
   });
   test('a frozen machine is unreachable, and resumes where it was', async () => {
     await node.systemctl('start', 'a.service');
@@ -119,9 +113,9 @@ describe('the machine', () => {
     expect(node.reachable()).toBe(false);
     const readProcessState = (): string =>
       /^State:\s+(\S)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? '';
-    await until(async () => readProcessState() === 'T');
+    await waitUntil(() => readProcessState() === 'T');
     node.thaw();
-    await until(async () => readProcessState() === 'S');
+    await waitUntil(() => readProcessState() === 'S');
     expect(node.reachable()).toBe(true);
   });
   test('a script that hangs is killed', async () => {

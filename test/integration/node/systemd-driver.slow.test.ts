@@ -11,6 +11,8 @@ import { Systemctl } from '../../../adapters/os/commands.ts';
 import { amber } from '../../support/core.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { wording } from '../../support/message-matchers.ts';
+import { hangMs } from '../../support/wait.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 
 /** The generic driver against units of a sandbox node. */
 
@@ -34,16 +36,16 @@ const json = (options: Record<string, unknown> = {}): Record<string, unknown> =>
     watermarkCommand: ['echo', '41'],
     stateCheckCommand: null,
   },
-  timing: { stopMs: 1_500 },
   ...options,
 });
 const createDriver = (options: Record<string, unknown> = {}): SystemdDriver => {
   const config = guardConfig.parse(json(options));
+  const timing = { ...config.timing, stopMs: durationMs(hangMs) };
   return new SystemdDriver({
-    config: { ...config, chain: parseNode(config.chain) },
+    config: { ...config, chain: parseNode(config.chain), timing },
     state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
     clock: systemClock,
-    systemctl: new Systemctl({ timeoutMs: 1_500 }),
+    systemctl: new Systemctl({ timeoutMs: hangMs }),
   });
 };
 const key = (): Buffer => Buffer.from('the key');
@@ -121,11 +123,11 @@ describe('activation', () => {
     });
     const activating = driver.activate({ key: key(), floor: startingWatermark }, never);
     activating.catch(() => undefined);
-    await expect.poll(() => existsSync(polled), { timeout: 30_000 }).toBe(true);
+    await expect.poll(() => existsSync(polled)).toBe(true);
     driver.closeGate();
     await expect(activating).rejects.toThrow(wording());
     await driver.demote();
-    expect(await new Systemctl({ timeoutMs: 1_500 }).isDown('v.service')).toBe(true);
+    expect(await new Systemctl({ timeoutMs: hangMs }).isDown('v.service')).toBe(true);
   });
   test('without a watermark command, the last duty is unknown', async () => {
     expect(
@@ -148,7 +150,7 @@ describe('activation', () => {
 
 test('an unresponsive systemd does not count as a stopped unit', async () => {
   await node.powerOff();
-  expect(await new Systemctl({ timeoutMs: 1_500 }).isDown('v.service')).toBe(false);
+  expect(await new Systemctl({ timeoutMs: hangMs }).isDown('v.service')).toBe(false);
 });
 
 describe('the configuration', () => {

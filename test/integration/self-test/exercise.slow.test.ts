@@ -1,5 +1,5 @@
 import { ScanCommand } from '@aws-sdk/client-dynamodb';
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import { deleteItem, itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
@@ -15,6 +15,7 @@ import type { Policy } from '../../infra/iam/stack.ts';
 import { makeApproval } from '../../support/core.ts';
 import { wording } from '../../support/message-matchers.ts';
 import { startExerciseCloud, type ExerciseCloud } from './exercise-cloud.ts';
+import { waitUntil } from '../../support/wait.ts';
 
 /** The self-test's failover on the local cloud: real bundles, state machine and policies. */
 
@@ -49,7 +50,7 @@ beforeAll(async () => {
   await stack.cloud.lambda.invoke('baton-self-test', {});
   const isIdle = (): boolean =>
     stack.cloud.states.executions().every(({ status }) => status !== 'RUNNING');
-  await vi.waitUntil(isIdle, { timeout: 120_000 });
+  await waitUntil(isIdle);
   for (const pk of await listItemKeys()) await deleteItem(stack.table, pk);
   for (const { id: GrantId, grantee } of [...stack.cloud.kms.grants]) {
     stack.cloud.kms.serve('RetireGrant', { GrantId }, { arn: grantee });

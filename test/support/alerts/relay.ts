@@ -169,6 +169,8 @@ export class Receivers {
   /** Webhook bodies, by id. */
   readonly hooks = new Map<string, string>();
   readonly received: Received[] = [];
+  /** Called once for each response that is `silent` or a `drip`. */
+  onStall = (): void => undefined;
   /** Scripted responses to a service's next requests, by the first segment of its path. */
   readonly scripts: Record<string, Script[]> = {};
   readonly #server = createServer((request, response) => {
@@ -230,7 +232,7 @@ export class Receivers {
     const item = { path, headers: request.headers, body };
     this.received.push(item);
     const scripted = this.scripts[path.split('/')[1] ?? '']?.shift();
-    if (scripted === 'silent') return;
+    if (scripted === 'silent') return this.onStall();
     if (scripted === 'reset') {
       request.socket.resetAndDestroy();
       return;
@@ -238,11 +240,12 @@ export class Receivers {
     if (scripted === 'drip' || scripted === 'flood') {
       response.writeHead(200, { 'content-type': 'application/json' });
       const part = scripted === 'drip' ? ' ' : ' '.repeat(65_536);
-      while (!response.destroyed) {
+      for (let parts = 1; !response.destroyed; parts += 1) {
         response.write(part);
         await new Promise((next) => {
           setTimeout(next, scripted === 'drip' ? 20 : 1);
         });
+        if (scripted === 'drip' && parts === 3) this.onStall();
       }
       return;
     }

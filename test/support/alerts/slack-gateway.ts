@@ -15,6 +15,7 @@ import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
 import { putPendingApproval } from '../approvals.ts';
 import { toFactories, FakeWorld } from '../deps.ts';
 import { botToken, channel, signRequest, signingSecret, FakeSlack, team } from './slack.ts';
+import { ManualTimeouts } from '../patient-clock.ts';
 
 /**
  * The deployed path from Slack to the table: the gateway's route, the real handler, a real table,
@@ -42,6 +43,7 @@ export interface GatewayResponse {
 export class SlackGateway {
   readonly fakeSlack = new FakeSlack();
   readonly world = new FakeWorld();
+  readonly timeouts = new ManualTimeouts();
   #dynamo: LocalDynamo | undefined;
   #client: DynamoDBClient | undefined;
   #api: ApprovalsApi | undefined;
@@ -49,6 +51,8 @@ export class SlackGateway {
   /** Every key that has been written. */
   readonly #written = new Set<string>();
   #writes = 0;
+  /** The time stands still after each request is sent, so that its signature does not age. */
+  #nowMs = systemClock.epochMs();
   approvals = undefined as unknown as Approvals;
   /** Simulates that the messages' locations have not been recorded yet. */
   forgetThreads = false;
@@ -60,6 +64,7 @@ export class SlackGateway {
   }
 
   async start(records: readonly ApprovalRecord[]): Promise<void> {
+    const clock = { ...systemClock, epochMs: () => this.#nowMs, timeout: this.timeouts.timeout };
     await this.fakeSlack.start();
     this.#dynamo = await startDynamo('baton');
     const credentials = { accessKeyId: 'AKLOCAL', secretAccessKey: 'local' };
@@ -91,18 +96,18 @@ export class SlackGateway {
     const slackSettings = new SlackParameter({
       client: parameter as never,
       name: '/baton/slack',
-      clock: systemClock,
+      clock,
     });
     const real = new Slack({
       settings: slackSettings,
-      clock: systemClock,
+      clock,
       api: `${this.fakeSlack.url}/api`,
     });
     const threads = new SlackThreads({ table, randomHex });
     const noted = threads.read.bind(threads);
     this.#deps = {
       ...this.world.deps(),
-      clock: systemClock,
+      clock,
       approvals: this.approvals,
       slackSettings,
       slackThreads: Object.assign(threads, {
@@ -127,7 +132,7 @@ export class SlackGateway {
     );
     this.#api = await startApprovalsApi({
       region: 'us-east-1',
-      clock: systemClock,
+      clock,
       holder: () => undefined,
       invoke: () => Promise.reject(new Error('the other route')),
       invokeSlack: async (event) => ({
@@ -166,7 +171,8 @@ export class SlackGateway {
    * make.
    */
   async send(request: RawRequest): Promise<GatewayResponse> {
-    const timestamp = String(Math.floor(systemClock.epochMs() / 1_000) + (request.atSeconds ?? 0));
+    this.#nowMs = systemClock.epochMs();
+    const timestamp = String(Math.floor(this.#nowMs / 1_000) + (request.atSeconds ?? 0));
     const bodiless = request.method === 'HEAD' || request.method === 'GET';
     const headers = Object.entries({
       ...(bodiless ? {} : { 'content-length': String(Buffer.byteLength(request.body)) }),

@@ -8,6 +8,7 @@ import { discover } from '../../../guard/discovery/discover.ts';
 import type { LaunchHost } from '../../../guard/launch/host.ts';
 import { MemoryHost } from '../systemd/memory-host.ts';
 import { tempDirForTest } from '../temp-dir.ts';
+import { hangMs } from '../wait.ts';
 
 /** Machines as folders, which the guard's real discovery reads. */
 
@@ -125,7 +126,7 @@ export const discoverFakeNode = async (node: FakeNode, chain: ChainConfig): Prom
       return { name, uid, gid: uid, home: inRoot(uid === 0 ? '/root' : `/home/${name}`) };
     },
     run: async (argv) => {
-      if (argv[0] === 'sh') return runCommand(argv.map(inRoot), { timeoutMs: 10_000 });
+      if (argv[0] === 'sh') return runCommand(argv.map(inRoot), { timeoutMs: hangMs });
       const reply = node.runtime?.(argv.join(' '));
       return { exitCode: reply === undefined ? 1 : 0, stdout: inRoot(reply ?? '') };
     },

@@ -18,7 +18,7 @@ export interface CaseMachine {
   systemctl(args: readonly string[], timeoutMs: number): Promise<CommandResult>;
 }
 
-const patienceMs = 15_000;
+const patienceMs = 60_000;
 const pollMs = durationMs(50);
 
 /** The program `client` of the cases. A file orders each of its steps, so no case races a timer. */
@@ -80,9 +80,17 @@ export const runCase = async (
   const systemctl = (command: string, timeoutMs = patienceMs): Promise<CommandResult> =>
     machine.systemctl(expand(command).split(' '), timeoutMs);
 
+  /** On a busy machine, a short timeout may end the command before systemd has its job. */
+  const abandon = async (command: string, timeoutMs = 1_000): Promise<CommandResult> => {
+    const result = await systemctl(command, timeoutMs);
+    const { stdout } = await systemctl(`show -p Job ${command.split(' ').at(-1)}`);
+    const isEarly = result.exitCode === 124 && !/Job=[1-9]/.test(stdout) && timeoutMs < patienceMs;
+    return isEarly ? abandon(command, 2 * timeoutMs) : result;
+  };
+
   const take = async (step: Step, label: string): Promise<void> => {
     if ('run' in step) {
-      const { exitCode } = await systemctl(step.run, step.exitCode === 124 ? 2_000 : patienceMs);
+      const { exitCode } = await (step.exitCode === 124 ? abandon : systemctl)(step.run);
       expect(exitCode, label).toBe(step.exitCode);
     } else if ('file' in step) {
       await machine.setFile(expand(step.file), step.exists);

@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { systemClock } from '../../../../adapters/os/clock.ts';
 import {
   publicKey,
   dir,
@@ -15,6 +14,7 @@ import { NodeHealth } from '../node-health.ts';
 import { Connection } from './connection.ts';
 import { FrameReader } from './frames.ts';
 import { delimited } from './write.ts';
+import { patientClock } from '../../../../test/support/patient-clock.ts';
 
 useFolder();
 
@@ -95,14 +95,14 @@ describe('over the socket', () => {
       beforeDuty,
       horizon: new NodeHealth({
         chainId: 'c',
-        clock: systemClock,
+        clock: patientClock,
         rpc: '',
         signed: () => null,
         fetchJson: async () => ({
           result: { sync_info: { latest_block_height: '4', catching_up: false } },
         }),
       }).horizon,
-      clock: systemClock,
+      clock: patientClock,
       signal: stop.signal,
     });
     const running = connection.run();

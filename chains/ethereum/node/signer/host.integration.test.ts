@@ -1,11 +1,10 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { collectFailures } from '../../../../adapters/os/failure-log.ts';
 import { formatDistress, maxDistressLength } from '../../../../core/guard/distress.ts';
 import { freePort } from '../../../../local/loopback.ts';
-import { systemClock } from '../../../../adapters/os/clock.ts';
 import { parseOwners } from '../../../../adapters/os/socket-owner.ts';
 import { makeBeaconState, serveBeacon } from '../../../../test/support/chains/beacon.ts';
 import { amber, v } from '../../../../test/support/core.ts';
@@ -26,6 +25,8 @@ import { parseNode } from '../../config.ts';
 import { SignerDriver } from '../driver-signer.ts';
 import { EthereumMemberDriver } from '../member-driver.ts';
 import { hashDuty, computeSigningRoot, signRequest } from './duties.ts';
+import { waitFor } from '../../../../test/support/wait.ts';
+import { patientClock } from '../../../../test/support/patient-clock.ts';
 
 /** What each user of the node gets from the signer, while the beacon node is at slot 40. */
 
@@ -82,7 +83,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     const options = {
       config: { validator: v, node: amber, chain, paths: { stateDir: folder } },
       state: new StateFile(join(folder, 'watermark.json')),
-      clock: systemClock,
+      clock: patientClock,
       maySign: () => true,
       unitUid: async () => unit.uid,
       containerUid: async () => unit.container,
@@ -99,7 +100,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     await driver.activate(
       (custody === 'gate' ? keyFile() : { key: keyFile(), floor: startingWatermark }) as never,
     );
-    await vi.waitFor(() => fetch(`http://127.0.0.1:${signerPort}/upcheck`));
+    await waitFor(() => fetch(`http://127.0.0.1:${signerPort}/upcheck`));
     const url = `http://127.0.0.1:${signerPort}/api/v1/eth2/sign/${publicKeys[0]}`;
     const sign = async (body: unknown) =>
       (await fetch(url, { method: 'POST', body: JSON.stringify(body) })).status;

@@ -34,6 +34,8 @@ import { parseNode } from '../../config.ts';
 import { SignerDriver } from '../driver-signer.ts';
 import { EthereumMemberDriver } from '../member-driver.ts';
 import { HistoryStore, storeDisk, type StoreDisk } from './store.ts';
+import { waitFor } from '../../../../test/support/wait.ts';
+import { patientClock } from '../../../../test/support/patient-clock.ts';
 
 /** A history that an earlier release has let grow. `bench:history` opens one of several GB. */
 
@@ -160,7 +162,7 @@ test.each(['openSync', 'writeSync', 'renameSync', 'fsyncSync'] as const)(
 
 describe.each(['release', 'gate'])('a guard in custody %s', (custody) => {
   /** Its disk does not respond before `finishReading`. */
-  const startDriver = async (clock: Clock = systemClock) => {
+  const startDriver = async (clock: Clock = patientClock) => {
     const { promise: disk, resolve: finishReading } = Promise.withResolvers<void>();
     const reads = vi.spyOn(storeDisk, 'openReader').mockImplementation(beforeEachRead(() => disk));
     const beacon = await serveBeacon(makeBeaconState());
@@ -209,9 +211,9 @@ describe.each(['release', 'gate'])('a guard in custody %s', (custody) => {
         return (await fetch(url, { method: 'POST', body })).status;
       },
       awaitDistress: (code: string | undefined): Promise<void> =>
-        vi.waitFor(async () => {
+        waitFor(async () => {
           expect((await driver.health(false, never)).distress?.code).toBe(code);
-        }, 20_000),
+        }),
     };
   };
 
@@ -248,7 +250,7 @@ describe.each(['release', 'gate'])('a guard in custody %s', (custody) => {
 
   test('gives up an activation on a slow disk, and goes on reading', async () => {
     const { activate, finishReading, awaitDistress } = await startDriver({
-      ...systemClock,
+      ...patientClock,
       sleep: (ms, signal) => systemClock.sleep(durationMs(ms / 1_000), signal),
     });
     await expect(activate()).rejects.toThrow(NotReadyError);

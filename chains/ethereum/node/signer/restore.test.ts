@@ -1,7 +1,6 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../../../adapters/os/clock.ts';
 import {
   makeBlockRequest,
   chainRoot,
@@ -16,6 +15,7 @@ import { StateFile } from '../../../shared/signer/watermark-file.ts';
 import { node } from '../../config.ts';
 import { loadBls } from '../../keys/bls.ts';
 import { SignerHost } from './host.ts';
+import { patientClock } from '../../../../test/support/patient-clock.ts';
 
 /**
  * The signer's files are restored from a copy made seconds ago, and it restarts in the same term.
@@ -40,7 +40,7 @@ const createHost = (): { host: SignerHost; state: StateFile } => {
   });
   return {
     host: new SignerHost({
-      clock: systemClock,
+      clock: patientClock,
       chain,
       stateDir: stateDir(),
       state,

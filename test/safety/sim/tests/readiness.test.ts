@@ -125,7 +125,7 @@ test('doctor, status, explain and Assess agree on random fleets', async () => {
       'yes',
     ]),
   );
-}, 300_000);
+});
 
 test.each(['dead', 'full'])('Watch backs off while the only standby is %s', async (standby) => {
   const spare = { name: 'birch', capacity: 1 };
