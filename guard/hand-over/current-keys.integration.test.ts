@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { ClientName } from '../../chains/ethereum/node/clients/client.ts';
 import { recordImport } from '../../chains/ethereum/node/import-record.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
+import { recordVoter } from '../../chains/solana/node/last-voter.ts';
 import { endClaim } from '../../core/safety/lease.ts';
 import {
   clientNames,
@@ -141,6 +142,25 @@ test("an outage changes nothing, and a role of an earlier release uses the guard
 });
 
 const newKey = makeKeyFromSeed(Buffer.alloc(32, 9));
+
+test.each([
+  ['its identity, as before', hubKey, null, started],
+  ['the same separate voter', newKey, newKey, started],
+  ['a voter that it got later', newKey, null, stoppedFor(toAddress(newKey))],
+  ['its identity instead of the first voter', hubKey, newKey, stoppedFor(toAddress(hubKey))],
+])('a Solana validator that last voted with %s', async (_, last, named, expected) => {
+  const kind = new Map(clientKinds).get('Solana') ?? expect.unreachable();
+  const node = await createClientNode(kind, 'validator');
+  if (named) {
+    node.write('voter.json', toSolanaFile(named));
+    node.setCommand(
+      `agave-validator --ledger ${node.dir}/client/ledger --identity ${node.keyFile} --authorized-voter ${node.dir}/voter.json`,
+    );
+  }
+  endLease(node, [node.keyFile]);
+  recordVoter(node.config.paths.stateDir, toAddress(last));
+  expect(await goBack(node)).toMatchObject(expected);
+});
 
 describe.each([
   ['CometBFT', { publicKey: newKey.publicKey }, ({ file }: typeof hubKey) => file],

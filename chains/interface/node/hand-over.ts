@@ -71,7 +71,7 @@ export interface HandOverRules {
   keepForeignFiles?(config: DriverConfig, files: readonly ForeignFile[]): void;
   /** Lays the recovery copy out as the client reads it. @throws if it is another key. */
   unpackRecovered?(recovered: Buffer, context: RecoveryContext): RecoveredKey;
-  /** For a set of keys: how those that the next start loads differ from the validator's. */
+  /** For a validator with several keys: how those that the next start loads differ from them. */
   readonly compareKeys?: (
     context: LayoutContext,
     keyFiles: readonly string[],

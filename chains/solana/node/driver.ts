@@ -23,6 +23,7 @@ import { callRpc, type RpcCall } from '../../shared/rpc/rpc.ts';
 import { createClient, type Client, type EarlierVotes } from './client.ts';
 import { parseNode, type SolanaNode } from '../config.ts';
 import { FinalVotes } from './final-votes.ts';
+import { recordVoter } from './last-voter.ts';
 import { parseKeys, type SolanaKeys } from '../keys/keys.ts';
 import {
   fetchConsensus,
@@ -265,6 +266,7 @@ export class SolanaDriver extends HotDriver<SolanaNode, IdentityReply> {
       },
     );
     if (!isStaked) throw new Error('the validator did not switch to the staked identity');
+    recordVoter(this.options.paths.stateDir, keys.voter);
   }
 
   #tryIdentity(signal: AbortSignal): Promise<string | null> {

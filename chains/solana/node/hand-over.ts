@@ -8,6 +8,7 @@ import type {
 import { callRpc } from '../../shared/rpc/rpc.ts';
 import { parseNode } from '../config.ts';
 import { parseKeys } from '../keys/keys.ts';
+import { compareVoter } from './last-voter.ts';
 import { inspectLayout } from './layout.ts';
 import { fetchSlot, requireHealthy } from '../protocol/node-rpc.ts';
 import { isAgave, isFiredancer } from './start-settings.ts';
@@ -52,4 +53,5 @@ export const solanaHandOver: HandOverRules = {
   checkStart: listXdpObstacles,
   transfer,
   unpackRecovered,
+  compareKeys: compareVoter,
 };
