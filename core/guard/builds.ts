@@ -4,7 +4,7 @@
  * `oldest` stays at or below the previous release's `newest`, so consecutive releases always
  * overlap.
  */
-const protocols = { oldest: 1, newest: 5 } as const;
+const protocols = { oldest: 1, newest: 6 } as const;
 /** From this protocol on, a guard takes its chain id and its keys from the table. */
 const followingProtocol = 5;
 
@@ -45,6 +45,9 @@ export const checksAppliedBlock = (build: string): boolean => getNewestProtocol(
 
 /** From protocol 4 on, a guard compares its Polkadot node's keys with those on the chain. */
 export const checksSessionKeys = (build: string): boolean => getNewestProtocol(build) >= 4;
+
+/** An earlier guard rejects a continuation that asks for this, and then skips two epochs. */
+export const canSpareClient = (build: string): boolean => getNewestProtocol(build) >= 6;
 
 export const followsIdentity = (build: string): boolean =>
   getNewestProtocol(build) >= followingProtocol;

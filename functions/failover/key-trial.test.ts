@@ -4,7 +4,7 @@ import { digestSettings } from '../../core/guard/settings-digest.ts';
 import { chainRoot, publicKeys } from '../../test/support/chains/ethereum.ts';
 import { amber, birch, makeConfig, makeLease, makeReport } from '../../test/support/core.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { findFailedTrial } from './key-trial.ts';
+import { findFailedTrial, findReasonToSpare } from './key-trial.ts';
 
 const chain = { kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: chainRoot };
 const toBuild = (keys: readonly string[]): string => {
@@ -32,6 +32,13 @@ test.each([
     clock: { monotonicMs: () => 0, sleep: async () => undefined },
   } as unknown as Deps;
   const change = { config: makeConfig({ chain }), lease: makeLease(), reports };
-  const failure = await findFailedTrial(deps, change, new AbortController().signal);
+  const { signal } = new AbortController();
+  const failure = await findFailedTrial(deps, change, signal);
   expect(failure !== undefined).toBe(hasFailed);
+  expect(await findReasonToSpare(deps, change, signal)).toBe(failure);
+
+  // A holder of release 0.5.0 could not read the request.
+  reports[0] = makeReport({ node: amber, build: oldBuild.replace(/\d+\)$/, '5)') });
+  expect(await findFailedTrial(deps, change, signal)).toBe(failure);
+  expect(await findReasonToSpare(deps, change, signal)).toBeUndefined();
 });

@@ -5,7 +5,7 @@ import { reportsFailedUnit } from '../../core/compat/legacy-text.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isInPlace } from '../../core/failover/plan.ts';
-import { followsIdentity } from '../../core/guard/builds.ts';
+import { canSpareClient, followsIdentity } from '../../core/guard/builds.ts';
 import { keyTrialMs } from '../../core/guard/key-trial.ts';
 import { listDifferentSettings } from '../../core/guard/settings-digest.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -79,6 +79,12 @@ export const findFailedTrial = async (
   if (broken === undefined) return undefined;
   return `the client on ${nodeName(config, broken)} keeps crashing with the new keys`;
 };
+
+/** Why the holder's guard must leave its client running in the new term, if it can. */
+export const findReasonToSpare: typeof findFailedTrial = async (deps, change, signal) =>
+  canSpareClient(findHolder(change)?.build ?? '')
+    ? findFailedTrial(deps, change, signal)
+    : undefined;
 
 /**
  * Only an addition can wait, because a removed key must stop signing. Reinstate then tells the

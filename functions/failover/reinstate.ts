@@ -24,7 +24,7 @@ import { reinstate as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { findFailedTrial } from './key-trial.ts';
+import { findReasonToSpare } from './key-trial.ts';
 import { getApprovedLowering, withLowering } from './lower-floor.ts';
 import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
@@ -173,7 +173,7 @@ export const reinstate: Task<
   const wasHealthy = input.plan?.kind === 'switchover';
   const [head, failedTrial] = await Promise.all([
     deps.chains.getHead(config, signal),
-    findFailedTrial(deps, { config, lease, reports }, signal),
+    findReasonToSpare(deps, { config, lease, reports }, signal),
     input.ifAlive === true && requireLivingHolder(deps, { config, lease, wasHealthy }, signal),
   ]);
   const lower = await getApprovedLowering(
