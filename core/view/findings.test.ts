@@ -139,6 +139,15 @@ test.each<[StatusFinding, SnapshotOverrides]>([
     finding('look', 'unarmed', wording('amber'), 'baton node add --all --validator hub-1'),
     reporting({ armedTerm: t(2) }),
   ],
+  [
+    finding(
+      'act',
+      'in distress',
+      expect.stringContaining('amber') as string,
+      expect.stringContaining('--hand-over') as string,
+    ),
+    reporting({ distress: 'OwnKey: it has one.' }),
+  ],
 ])('has exactly one finding: $concern (case %#)', (expected, change) => {
   expect(list(change)).toEqual([expected]);
 });

@@ -328,6 +328,10 @@ const listNodeFindings = (
   }
   if (!current) return [];
   if (lease && !node.holder) return listStandbyFindings(snapshot, evaluation, { ...node, current });
+  if (node.holder && getKeyState(current) === 'own') {
+    const text = `The holder ${name} has its own key again, so no failover is possible. Correct whatever put it there. Then repeat the hand-over, which restarts the validator. On ${name}:`;
+    return [act('in distress', text, formatHandOver(validator, undefined))];
+  }
   if (current.distress !== null && !reportsDistress(current, 'PlannedRestart')) {
     return [
       act(
