@@ -47,10 +47,12 @@ const listBatchInstances = async (
 };
 
 /** The way back fences the candidate. */
-const listPlanInstances = ({ config, plan, wayBack }: Request): NodeId[] =>
-  [...(needsProof(plan) ? [plan.holder] : []), ...(wayBack ? [plan.candidate] : [])].filter(
-    (node) => canStop(config, node),
-  );
+const listPlanInstances = ({ config, plan, wayBack }: Request): NodeId[] => {
+  const fenced: NodeId[] = [];
+  if (needsProof(plan)) fenced.push(plan.holder);
+  if (wayBack) fenced.push(plan.candidate);
+  return fenced.filter((node) => canStop(config, node));
+};
 
 /** Never rejects, because the request matters more. */
 export const readStopLosses = async (

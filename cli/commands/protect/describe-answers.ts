@@ -117,14 +117,16 @@ const toNode = (answer: NodeAnswer, index: number, found: Findings): DraftNode =
   return { name, ...(id !== null && { id }), ...found.site, ...given, ...(power && { power }) };
 };
 
-/** Nobody can be asked, and a file that does not mention `power` has not accepted the loss. */
-const explainMissingSwitch = ({ name, power }: NodeAnswer, { stopLoss }: Findings): string[] =>
-  power === undefined && stopLoss?.disks === 'erased'
-    ? [
-        ...listStopLossWarnings([{ name, loss: stopLoss }]),
-        `  So ${name} gets no power switch, and a failover needs other evidence if its machine is lost. To accept the loss, set power: true for it in validators.yaml.`,
-      ]
-    : [];
+/** Nobody can be asked, and a file that does not mention `power` has accepted no loss. */
+const explainDefaultSwitch = ({ name, id, power }: DraftNode, { stopLoss }: Findings): string[] => {
+  if (!id?.startsWith('i-') || stopLoss?.disks === 'none') return [];
+  return [
+    ...listStopLossWarnings([{ name, loss: stopLoss }]),
+    power
+      ? `  ${name} gets a power switch. If it has local disks that you need, remove its power: true from validators.yaml.`
+      : `  So ${name} gets no power switch, and a failover needs other evidence if its machine is lost. To accept the loss, set power: true for it in validators.yaml.`,
+  ];
+};
 
 const chooseUnit = (
   node: string,
@@ -233,10 +235,12 @@ export const createAnswersSource = (
       for (const warning of listVantageWarnings({ vantages }))
         context.output.progress(`! ${warning}`);
       const nodes: DraftNode[] = [];
-      for (const [index, node] of given.entries()) {
-        const found = await survey(node.name, entry.chain);
-        nodes.push(toNode(node, index, found));
-        for (const line of explainMissingSwitch(node, found)) context.output.progress(line);
+      for (const [index, answer] of given.entries()) {
+        const found = await survey(answer.name, entry.chain);
+        const node = toNode(answer, index, found);
+        nodes.push(node);
+        if (answer.power !== undefined) continue;
+        for (const line of explainDefaultSwitch(node, found)) context.output.progress(line);
       }
       return { holder: nodes[0]?.name, nodes, vantages };
     },

@@ -461,7 +461,7 @@ describe('an instance that may have local disks', () => {
     ['erased', both, false, true],
     ['erased', answering(true), true, false],
     ['erased', answering(false), false, false],
-    ['unknown', both, true, false],
+    ['unknown', both, true, true],
   ] as const)('disks %s, input %j: power %s', async (disks, input, hasSwitch, warns) => {
     installFakeNodes({ amber: { ...amber, disks }, birch });
     const { text } = await run(input);
