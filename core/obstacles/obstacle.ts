@@ -63,6 +63,8 @@ export const sightIf = (isSeen: boolean, sighting: Sighting = {}): Sighting[] =>
 
 const minuteMs = 60_000;
 export const inspectionIntervalMs = 10 * minuteMs;
+/** A playbook that has changed a client's setting may restart the client soon. */
+export const clientCheckIntervalMs = 2 * minuteMs;
 
 /** Long enough for a restart or a rejoin. With the interval of its check, each is under 15 minutes. */
 const delaysMs = { surveyed: 10 * minuteMs, inspected: 2 * minuteMs };
@@ -81,13 +83,21 @@ export const getDueMs = (obstacle: TrackedObstacle): number => {
   return obstacle.sinceMs + (obstacle.isExpected ? expectedForMs : delayMs);
 };
 
+interface SurveyTimes {
+  readonly surveyedMs: number;
+  readonly nowMs: number;
+}
+
+const isNewInterval = (intervalMs: number, { surveyedMs, nowMs }: SurveyTimes): boolean =>
+  Math.floor(nowMs / intervalMs) !== Math.floor(surveyedMs / intervalMs);
+
+export const isClientCheckDue = (times: SurveyTimes): boolean =>
+  isNewInterval(clientCheckIntervalMs, times);
+
 /** An inspection also confirms an obstacle before its notice, and sees its repair within a minute. */
-export const isInspectionDue = (
-  known: readonly TrackedObstacle[],
-  { surveyedMs, nowMs }: { readonly surveyedMs: number; readonly nowMs: number },
-): boolean =>
-  Math.floor(nowMs / inspectionIntervalMs) !== Math.floor(surveyedMs / inspectionIntervalMs) ||
-  known.some((obstacle) => isInspected(obstacle) && getDueMs(obstacle) <= nowMs);
+export const isInspectionDue = (known: readonly TrackedObstacle[], times: SurveyTimes): boolean =>
+  isNewInterval(inspectionIntervalMs, times) ||
+  known.some((obstacle) => isInspected(obstacle) && getDueMs(obstacle) <= times.nowMs);
 
 /** Only a check that has passed ends an obstacle. */
 export const trackObstacles = (

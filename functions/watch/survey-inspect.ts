@@ -98,12 +98,13 @@ export class Inspector {
   }
 
   /** Also for active-active, and during a pause, which often ends with a restart. */
-  async #checkSettings(
-    config: ValidatorConfig,
-    { drains, lease }: ValidatorSnapshot,
-  ): Promise<Sightings> {
+  async inspectClients(snapshot: ValidatorSnapshot): Promise<Sightings> {
+    const { config, drains, lease } = snapshot;
+    if (!config || (!isLeased(snapshot) && config.custody !== 'gate')) return {};
+    const clients = await this.#readClients(config);
+    if (isLeased(snapshot) && canJudgeNodes(snapshot)) return checkClients(snapshot, clients);
     const nodes = config.nodes.filter(({ id }) => id === lease?.holder || !drains?.[id]);
-    return checkClientSettings(nodes, await this.#readClients(config));
+    return checkClientSettings(nodes, clients);
   }
 
   #checkNodes(snapshot: LeasedSnapshot): Checks {
@@ -118,7 +119,6 @@ export class Inspector {
       'the fence test': fenceTests
         .read(validator, signal)
         .then((record) => checkFenceTest(snapshot, record)),
-      'the clients': this.#readClients(config).then((all) => checkClients(snapshot, all)),
       "the nodes' records": requireValidatorState(this.#deps, query, signal).then((facts) =>
         checkStoredFacts(snapshot, facts),
       ),
@@ -136,10 +136,7 @@ export class Inspector {
       });
       if (canJudgeNodes(snapshot)) Object.assign(checks, this.#checkNodes(snapshot));
     }
-    const { config } = snapshot;
-    if (config && (isLeased(snapshot) || config.custody === 'gate')) {
-      checks['the clients'] ??= this.#checkSettings(config, snapshot);
-    }
+    checks['the clients'] = this.inspectClients(snapshot);
     const sightings = await collect(checks);
     return { sightings, hadQuorum };
   }

@@ -1,8 +1,13 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { networkLabel } from '../../core/config/networks.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { findDueNotices, findResolutions, type Affected } from '../../core/obstacles/notices.ts';
-import { isInspectionDue, trackObstacles } from '../../core/obstacles/obstacle.ts';
+import {
+  isClientCheckDue,
+  isInspectionDue,
+  trackObstacles,
+} from '../../core/obstacles/obstacle.ts';
 import { checkSnapshot } from '../../core/view/surveyed-obstacles.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
@@ -43,11 +48,17 @@ export const reportObstacles = async (
     const { validator, atMs, obstacles: known = [] } = snapshot;
     const note = after.get(validator) as SurveyNote;
     const sightings = checkSnapshot(snapshot, settings);
-    const surveyedMs = before.get(validator)?.reports.atMs ?? atMs;
-    if (isInspectionDue(known, { surveyedMs, nowMs: atMs })) {
+    const times = { surveyedMs: before.get(validator)?.reports.atMs ?? atMs, nowMs: atMs };
+    if (isInspectionDue(known, times)) {
       const inspection = await inspector.inspect(snapshot, note.hadQuorum ?? false);
       Object.assign(sightings, inspection.sightings);
       note.hadQuorum = inspection.hadQuorum;
+    } else if (isClientCheckDue(times)) {
+      // The next inspection reports a failure that lasts.
+      const clients = await inspector
+        .inspectClients(snapshot)
+        .catch(logAndReturn('Inspecting the clients', {}));
+      Object.assign(sightings, clients);
     }
     note.obstacles = trackObstacles(known, sightings, nowMs);
     return listAffected([validator, note]).filter(({ obstacle }) => obstacle.code in sightings);

@@ -77,12 +77,12 @@ test.each<[string, (world: FakeWorld) => unknown]>([
     (world) => (world.paused = { by: robin, reason: 'Work.', atMs: world.clock.epochMs() }),
   ],
   ['a member', (world) => (world.config = { ...world.config, custody: 'gate' })],
-])('the notice about a setting of %s has its fix', async (_, begin) => {
+])('the notice about a setting of %s comes within five minutes, with its fix', async (_, begin) => {
   const world = makeHealthyWorld();
   begin(world);
   const setting = { state: 'on', sentence: 'It is empty.', fix: 'Set a = 1 in /b.toml.' } as const;
   await world.records.writeClient({ validator: v, node: amber }, { release: null, setting });
-  const notice = (await runMinutes(world, 15)).find(({ cause }) => cause === 'ClientSetting');
+  const notice = (await runMinutes(world, 5)).find(({ cause }) => cause === 'ClientSetting');
   expect(JSON.stringify(notice)).toContain(setting.fix);
 });
 

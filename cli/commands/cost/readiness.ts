@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { maxSurveyShards } from '../../../core/fleet/survey-shards.ts';
-import { inspectionIntervalMs } from '../../../core/obstacles/obstacle.ts';
+import { clientCheckIntervalMs, inspectionIntervalMs } from '../../../core/obstacles/obstacle.ts';
 import { rehearsalIntervalMs } from '../../../core/obstacles/rehearsal.ts';
 import type { Resolved } from '../../../local/template/index.ts';
 import { countConfigUnits } from './minute.ts';
@@ -12,6 +12,7 @@ import { getMemoryGb } from './resources.ts';
 
 const perMinute = {
   inspections: 60_000 / inspectionIntervalMs,
+  clientChecks: 60_000 / clientCheckIntervalMs,
   rehearsals: 60_000 / rehearsalIntervalMs,
   rehearsalRuns: 1 / 60,
 };
@@ -19,8 +20,8 @@ const perMinute = {
 /** An estimate for each: mostly the wait for IAM or KMS. */
 const runSeconds = 0.5;
 
-/** The rehearsal and the fence test; and each node's client, report, table and two orders. */
-const inspectionReads = { validator: 1.5, node: 4 };
+/** The rehearsal and the fence test; and each node's report, table and two orders. */
+const inspectionReads = { validator: 1.5, node: 3 };
 
 export const itemizeStackReadiness = (resolved: Resolved): Line => {
   const gbPerMinute =
@@ -42,6 +43,7 @@ export const itemizeReadiness = (config: ValidatorConfig): Line => {
   const nodes = config.nodes.length;
   const reads =
     perMinute.inspections * (inspectionReads.validator + nodes * inspectionReads.node) +
+    perMinute.clientChecks * nodes +
     perMinute.rehearsalRuns * (countConfigUnits(config) + 1);
   return {
     what: 'checks that it can fail over',
