@@ -1,4 +1,4 @@
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type UserWorkspaceConfig } from 'vitest/config';
 
 // Without credentials the SDK would ask the machine's metadata service, which no test may do.
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
@@ -17,6 +17,18 @@ const isolated = [
   'test/safety/fuzz/fuzz.test.ts',
   'test/safety/sim/**/*.test.ts',
   'test/integration/cli/protect-disturbed.test.ts',
+];
+
+/** These read the manual, or every file. No other default test runs again after an edit to a page. */
+const manual = [
+  'test/repo/**/*.test.ts',
+  'test/infra/alarms/runbooks.test.ts',
+  'test/infra/iam/{docs,people}.test.ts',
+  'test/integration/accounts/role-sessions.test.ts',
+  'test/integration/cli/profiles.test.ts',
+  'test/safety/{planted,mutation}/*.test.ts',
+  'test/system/clients/table.test.ts',
+  'cli/operations/sandbox/web/server.slow.test.ts',
 ];
 
 /** Slow tests that repeat the searches and the drills at length. Only `.ci/run --full` runs them. */
@@ -57,86 +69,89 @@ const shared = {
 const slow = { ...quiet, testTimeout: 900_000, hookTimeout: 900_000 };
 
 // CONTRIBUTING.md says which npm script runs which tests, and when to use it.
+export const projects: UserWorkspaceConfig[] = [
+  {
+    test: {
+      name: 'unit',
+      include: [`${sourceFolders}/**/*.test.ts`],
+      exclude: [otherKinds, '**/*.integration.test.ts'],
+      ...shared,
+    },
+  },
+  { test: { name: 'failover', include: failover, ...quiet } },
+  {
+    test: {
+      name: 'integration',
+      include: ['test/**/*.test.ts', `${sourceFolders}/**/*.integration.test.ts`],
+      exclude: [otherKinds, ...failover, ...isolated, ...manual, ...withoutRecordings],
+      ...shared,
+    },
+  },
+  {
+    test: { name: 'isolated', include: isolated, exclude: [otherKinds, ...failover], ...quiet },
+  },
+  {
+    test: {
+      name: 'slow',
+      include: ['test/**/*.slow.test.ts', `${sourceFolders}/**/*.slow.test.ts`],
+      exclude: [...manual, ...long, ...redfish, ...localstack],
+      ...slow,
+    },
+  },
+  { test: { name: 'manual', include: manual, ...shared } },
+  { test: { name: 'long', include: long, exclude: fleet, ...slow } },
+  { test: { name: 'redfish', include: redfish, ...slow } },
+  { test: { name: 'localstack', include: localstack, ...slow } },
+  { test: { name: 'fleet', include: fleet, sequence: { groupOrder: 1 }, ...slow } },
+  {
+    test: {
+      name: 'browser',
+      include: ['test/**/*.browser.test.ts'],
+      // One browser at a time: each page is measured.
+      fileParallelism: false,
+      testTimeout: 180_000,
+      expect: { poll: { timeout: 10_000 } },
+      hookTimeout: 60_000,
+    },
+  },
+  // Needs Prometheus, promtool and Alertmanager.
+  {
+    test: {
+      name: 'prometheus',
+      include: ['test/**/*.prometheus.test.ts'],
+      ...slow,
+      expect: { poll: { timeout: 90_000, interval: 250 } },
+    },
+  },
+  // Installs Baton outside the checkout; needs the npm registry, zsh and fish.
+  {
+    test: {
+      name: 'package',
+      include: ['test/infra/package/*.package.test.ts'],
+      // Each file builds the package in the checkout.
+      fileParallelism: false,
+      testTimeout: 900_000,
+      hookTimeout: 600_000,
+    },
+  },
+  // One file at a time, so that a wait for systemd does not also wait for a core.
+  {
+    test: {
+      name: 'rig',
+      include: ['test/system/rig/*.rig.test.ts'],
+      fileParallelism: false,
+      // The hand-over's cases wait for much of their time.
+      maxConcurrency: 3,
+    },
+  },
+];
+
 export default defineConfig({
   test: {
     // Use every core: most files wait for their own processes and timers.
     maxWorkers: '100%',
     silent: 'passed-only',
     reporters: [process.stdout.isTTY ? 'default' : 'minimal'],
-    projects: [
-      {
-        test: {
-          name: 'unit',
-          include: [`${sourceFolders}/**/*.test.ts`],
-          exclude: [otherKinds, '**/*.integration.test.ts'],
-          ...shared,
-        },
-      },
-      { test: { name: 'failover', include: failover, ...quiet } },
-      {
-        test: {
-          name: 'integration',
-          include: ['test/**/*.test.ts', `${sourceFolders}/**/*.integration.test.ts`],
-          exclude: [otherKinds, ...failover, ...isolated, ...withoutRecordings],
-          ...shared,
-        },
-      },
-      {
-        test: { name: 'isolated', include: isolated, exclude: [otherKinds, ...failover], ...quiet },
-      },
-      {
-        test: {
-          name: 'slow',
-          include: ['test/**/*.slow.test.ts', `${sourceFolders}/**/*.slow.test.ts`],
-          exclude: [...long, ...redfish, ...localstack],
-          ...slow,
-        },
-      },
-      { test: { name: 'long', include: long, exclude: fleet, ...slow } },
-      { test: { name: 'redfish', include: redfish, ...slow } },
-      { test: { name: 'localstack', include: localstack, ...slow } },
-      { test: { name: 'fleet', include: fleet, sequence: { groupOrder: 1 }, ...slow } },
-      {
-        test: {
-          name: 'browser',
-          include: ['test/**/*.browser.test.ts'],
-          // One browser at a time: each page is measured.
-          fileParallelism: false,
-          testTimeout: 180_000,
-          expect: { poll: { timeout: 10_000 } },
-          hookTimeout: 60_000,
-        },
-      },
-      // Needs Prometheus, promtool and Alertmanager.
-      {
-        test: {
-          name: 'prometheus',
-          include: ['test/**/*.prometheus.test.ts'],
-          ...slow,
-          expect: { poll: { timeout: 90_000, interval: 250 } },
-        },
-      },
-      // Installs Baton outside the checkout; needs the npm registry, zsh and fish.
-      {
-        test: {
-          name: 'package',
-          include: ['test/infra/package/*.package.test.ts'],
-          // Each file builds the package in the checkout.
-          fileParallelism: false,
-          testTimeout: 900_000,
-          hookTimeout: 600_000,
-        },
-      },
-      // One file at a time, so that a wait for systemd does not also wait for a core.
-      {
-        test: {
-          name: 'rig',
-          include: ['test/system/rig/*.rig.test.ts'],
-          fileParallelism: false,
-          // The hand-over's cases wait for much of their time.
-          maxConcurrency: 3,
-        },
-      },
-    ],
+    projects,
   },
 });

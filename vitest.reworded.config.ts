@@ -11,7 +11,7 @@ export default mergeConfig(config, {
   test: {
     update: true,
     // These compare the manual and the workflow with the messages.
-    exclude: ['test/repo/**'],
+    exclude: ['test/repo/**', '**/*.slow.test.ts'],
     resolveSnapshotPath: (file: string, extension: string) =>
       join(root, '.cache', 'reworded', relative(root, file) + extension),
   },

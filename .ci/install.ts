@@ -12,6 +12,7 @@ const debianPackages = {
   fish: 'command -v fish',
   iproute2: 'command -v ip',
   iptables: 'command -v iptables',
+  jq: 'command -v jq',
   'libclang-dev': 'dpkg -s libclang-dev',
   'libprotobuf-dev': 'test -d /usr/include/google/protobuf',
   'libssl-dev': 'pkg-config openssl',
@@ -44,14 +45,23 @@ const caches = {
   venv: call('test/infra/deploy/tools.ts', 'ensureVenv(process.cwd(), console.log)'),
 };
 
-export type CiNeed = keyof typeof debianPackages | keyof typeof caches;
+/** Also kept in .cache. A compiler takes every core, and would make a running chain miss its slots. */
+const builds = {
+  agave: 'node test/system/clients/solana-build.ts',
+  gaiad: call('test/support/chains/gaia-programs.ts', 'buildGaiad(console.log)'),
+  lnd: call('test/system/clients/lightning-net.ts', 'lightningPrograms(console.log)'),
+  prysm: call('test/system/ethereum/prysm/install.ts', 'installEthereum(console.log)'),
+  tmkms: call('test/support/chains/gaia-programs.ts', 'buildTmkms(console.log)'),
+};
+
+export type CiNeed = keyof (typeof debianPackages & typeof builds & typeof caches);
 
 export const isCache = (need: CiNeed): boolean => Object.hasOwn(caches, need);
 
 const succeeds = (command: string): boolean =>
   spawnSync('bash', ['-c', command], { stdio: 'ignore' }).status === 0;
 
-/** Two stages: the caches are built with programs from Debian. */
+/** The first stage ends before any part starts. The second runs beside the parts that do not need it. */
 export const installStages = (needs: readonly CiNeed[], isInstalled = succeeds): CiJob[][] => {
   const needed = (table: Readonly<Record<string, string>>): [string, string][] =>
     Object.entries(table).filter(([name]) => needs.some((need) => need === name));
@@ -61,8 +71,10 @@ export const installStages = (needs: readonly CiNeed[], isInstalled = succeeds):
   const apt =
     'apt-get update -qq && DEBIAN_FRONTEND=noninteractive ' +
     `apt-get install -y -qq --no-install-recommends ${missing.join(' ')} >/dev/null`;
+  const first = needed(builds).map(([, command]) => command);
+  if (missing.length > 0) first.unshift(apt);
   return [
-    missing.length === 0 ? [] : [{ command: apt }],
+    first.map((command) => ({ command, cores: Infinity })),
     needed(caches).map(([, command]) => ({ command, cores: 0 })),
   ];
 };

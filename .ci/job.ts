@@ -14,6 +14,8 @@ export interface CiJob {
   readonly exitCode?: number;
   /** Must occur in the output, where the exit code alone does not show success. */
   readonly output?: RegExp;
+  /** Results that are counted apart. The output has a line such as `Safety: passed` for each. */
+  readonly verdicts?: readonly string[];
   /** The command for a second attempt, or null if this failure cannot be caused by load. */
   readonly retry?: (exitCode: number | null, output: string) => string | null;
 }
@@ -39,6 +41,8 @@ interface VitestReport {
     readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
   }[];
 }
+
+type Counts = Pick<JobResult, 'passed' | 'errors'>;
 
 const timeoutExitCode = 124;
 
@@ -67,7 +71,7 @@ const execute = async (
 };
 
 /** A skipped test counts as a failed one. */
-const readTests = (file: string): { passed: number; errors: string[] } => {
+const readTests = (file: string): Counts => {
   const report = existsSync(file)
     ? (JSON.parse(readFileSync(file, 'utf8')) as VitestReport)
     : { testResults: [] };
@@ -77,6 +81,13 @@ const readTests = (file: string): { passed: number; errors: string[] } => {
     .filter(({ status }) => status !== 'passed')
     .map(({ status, fullName }) => `${status}: ${fullName}`);
   return { passed: tests.length - errors.length, errors };
+};
+
+/** A verdict that is missing has failed, and so have all if the job failed for another reason. */
+const readVerdicts = (names: readonly string[], output: string, error: string | null): Counts => {
+  const missing = names.filter((name) => !new RegExp(`^${name}: passed`, 'im').test(output));
+  const failed = missing.length === 0 && error !== null ? names : missing;
+  return { passed: names.length - failed.length, errors: failed.map((name) => `${name} failed`) };
 };
 
 const findError = (job: CiJob, exitCode: number | null, output: string): string | null => {
@@ -98,10 +109,9 @@ export const runJob = async (job: CiJob, options: JobOptions): Promise<JobResult
     exitCode = second.exitCode;
     error = findError(job, exitCode, second.output);
   }
-  const tests =
-    job.vitest === true
-      ? readTests(`${options.path}.json`)
-      : { passed: error === null ? 1 : 0, errors: [] };
+  let tests: Counts = { passed: error === null ? 1 : 0, errors: [] };
+  if (job.vitest === true) tests = readTests(`${options.path}.json`);
+  if (job.verdicts) tests = readVerdicts(job.verdicts, output, error);
   const errors = tests.errors.length === 0 && error !== null ? [error] : tests.errors;
   return { passed: tests.passed, failed: errors.length, errors, output };
 };

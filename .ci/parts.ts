@@ -5,8 +5,10 @@ import { scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active/bugs.ts';
 import { driverNames } from '../test/safety/sim/drivers/models.ts';
-import { rowNames } from '../test/support/life-cycle/rows.ts';
+import { rowNames, rows, type Row } from '../test/support/life-cycle/rows.ts';
 import { networks } from '../test/system/watch/networks.ts';
+import { allCode, files, product, productData, testData, testsOf } from './file-sets.ts';
+import type { FileSet } from './inputs.ts';
 import type { CiNeed } from './install.ts';
 import type { CiJob } from './job.ts';
 import type { JobGroup } from './runner.ts';
@@ -16,6 +18,8 @@ import type { JobGroup } from './runner.ts';
 export interface CiPart extends JobGroup {
   readonly description: string;
   readonly needs: readonly CiNeed[];
+  /** Where its imports begin, and what it finds by a computed path. Default: every file. */
+  readonly inputs?: readonly FileSet[];
 }
 
 const npm = (script: string, args = ''): string =>
@@ -35,8 +39,10 @@ const simControl = (args: string, violation: RegExp): CiJob => ({
 /** Each day has seeds of its own, which begin with its UTC date. A failure prints its seed. */
 const firstSeedOfToday =
   Number(new Date(systemClock.epochMs()).toISOString().slice(2, 10).replaceAll('-', '')) * 1_000;
-const simToday = (args: string, offset = 0): CiJob =>
-  sim(`${args} --from ${firstSeedOfToday + offset}`);
+const simToday = (args: string, offset = 0): CiJob => ({
+  ...sim(`${args} --from ${firstSeedOfToday + offset}`),
+  verdicts: ['safety', 'liveness'],
+});
 
 const signedTwice = 3;
 
@@ -74,6 +80,46 @@ const rigNeeds: readonly CiNeed[] = [
   'rootfs',
 ];
 
+const clientNeeds: Readonly<Record<Row['chain'], readonly CiNeed[]>> = {
+  cometbft: ['cometbft'],
+  ethereum: ['prysm'],
+  solana: [
+    'libclang-dev',
+    'libprotobuf-dev',
+    'libssl-dev',
+    'libudev-dev',
+    'maven',
+    'pkg-config',
+    'protobuf-compiler',
+    'unzip',
+    'agave',
+  ],
+  near: [],
+  polkadot: [],
+  lightning: ['lnd'],
+};
+
+const simInputs = [files('test/safety/sim/run.ts'), productData];
+const testInputs = (...projects: string[]): FileSet[] => [
+  ...testsOf(...projects),
+  product,
+  testData,
+];
+/** The rig and the real clients start many of their programs by a computed path. */
+const systemInputs = [files('test/system/{rig,clients,chains,ethereum}/**'), product, testData];
+const clientInputs = [...systemInputs, { include: ['test/system/chains/*.test.ts'] }];
+const rigInputs = (...tests: string[]): FileSet[] => [
+  { include: tests.map((name) => `test/system/rig/${name}.rig.test.ts`) },
+  ...systemInputs,
+];
+
+const handOverInputs = [
+  { include: ['test/system/rig/hand-over-cases.rig.test.ts'] },
+  files('test/system/rig/hand-over/**'),
+  product,
+  testData,
+];
+
 const localstackNeeds: readonly CiNeed[] = [
   'iproute2',
   'maven',
@@ -97,6 +143,7 @@ export const defaultParts: readonly CiPart[] = [
     description:
       'oxlint, the import rules, prettier, shellcheck, ruff and actionlint, on source and tests',
     needs: ['python3-venv', 'shellcheck'],
+    inputs: [allCode],
     jobs: [
       { command: npm('lint') },
       { command: "git ls-files -z -- .ci/run '*.sh' | xargs -0 shellcheck" },
@@ -108,6 +155,7 @@ export const defaultParts: readonly CiPart[] = [
     name: 'types',
     description: 'the types of the source, for Node 24 and Node 20',
     needs: [],
+    inputs: [allCode],
     jobs: [{ command: npm('types') }, { command: npm('types:node20') }],
   },
   {
@@ -115,6 +163,10 @@ export const defaultParts: readonly CiPart[] = [
     description:
       '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver; routine changes; 7 runs with old files; the life cycle of each set-up',
     needs: [],
+    inputs: [
+      ...simInputs,
+      { include: ['test/safety/sim/drivers/{life-cycle,changes}.slow.test.ts'] },
+    ],
     jobs: [
       { command: 'vitest run --project long life-cycle drivers/changes', vitest: true },
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
@@ -132,18 +184,21 @@ export const defaultParts: readonly CiPart[] = [
     name: 'fuzz',
     description: '2,000 inputs for each parser',
     needs: [],
+    inputs: [files('test/safety/fuzz/**'), product, testData],
     jobs: [{ command: npm('fuzz', '--inputs 2000') }],
   },
   {
     name: 'test',
     description: 'the unit tests and one simulated failover',
     needs: ['systemd'],
+    inputs: testInputs('unit', 'failover'),
     jobs: [{ ...alone('npm test --'), vitest: true }],
   },
   {
     name: 'integration',
     description: 'the tests across folders, against local services',
     needs: ['systemd'],
+    inputs: testInputs('integration', 'isolated'),
     jobs: [{ ...alone(npm('test:integration')), vitest: true }],
   },
   {
@@ -156,14 +211,28 @@ export const defaultParts: readonly CiPart[] = [
       'shellcheck',
       'cometbft',
     ],
+    inputs: testInputs('slow'),
     // These tests often wait, so three workers leave a core for the parts below.
     jobs: [{ command: 'vitest run --project slow --maxWorkers 3', vitest: true }],
   },
-  { name: 'drill', description: "the README's drill", needs: [], jobs: [drill('')] },
+  {
+    name: 'manual',
+    description: "the manual's links, tables and commands, and the repository's conventions",
+    needs: [],
+    jobs: [{ command: npm('test:manual'), vitest: true }],
+  },
+  {
+    name: 'drill',
+    description: "the README's drill",
+    needs: [],
+    inputs: [product],
+    jobs: [drill('')],
+  },
   {
     name: 'hand-over',
     description: 'a sample of the interrupted hand-overs on real systemd',
     needs: [...rigNeeds, 'cometbft'],
+    inputs: handOverInputs,
     jobs: [
       { command: `env BATON_RIG_SAMPLE=1 ${npm('test:rig', 'hand-over-cases')}`, vitest: true },
     ],
@@ -172,6 +241,10 @@ export const defaultParts: readonly CiPart[] = [
     name: 'replay',
     description: "the workflow's test executions on LocalStack's engine, and planted differences",
     needs: localstackNeeds,
+    inputs: [
+      { include: ['test/infra/localstack/{replay.slow.test.ts,*.py,*.txt}', 'test/infra/asl/**'] },
+      productData,
+    ],
     jobs: [{ command: 'vitest run --project localstack replay.slow', vitest: true }],
   },
   // Its many short jobs fill the cores while the parts above finish.
@@ -179,6 +252,7 @@ export const defaultParts: readonly CiPart[] = [
     name: 'explore',
     description: 'every scope and control of the explorer',
     needs: [],
+    inputs: [files('test/safety/model/explore.ts')],
     jobs: [
       ...scopes.map(({ name }) => explore(`--scope ${name}`)),
       ...controls.map(({ name }) => explore(`--control ${name}`)),
@@ -188,6 +262,7 @@ export const defaultParts: readonly CiPart[] = [
     name: 'tarball',
     description: 'the tarball on the oldest Node: drill, watch and local, outside the checkout',
     needs: [],
+    inputs: [{ include: ['test/infra/package/oldest-node.package.test.ts'] }, product],
     // Alone, because it replaces dist/package, which other parts may be running.
     jobs: [{ ...alone(npm('test:package', 'oldest-node')), vitest: true }],
   },
@@ -209,12 +284,14 @@ export const fullParts: readonly CiPart[] = [
     name: 'localstack',
     description: 'the ejected stack and its self-test on LocalStack',
     needs: localstackNeeds,
+    inputs: testInputs('localstack'),
     jobs: [{ ...alone('vitest run --project localstack deployment.slow'), vitest: true }],
   },
   {
     name: 'rig',
     description: 'one failover on real systemd and CometBFT, and its control',
     needs: [...rigNeeds, 'cometbft'],
+    inputs: systemInputs,
     jobs: [{ command: npm('rig', "--only 'validator dies'"), output: /"controlsFired":1,/ }],
   },
   {
@@ -222,18 +299,21 @@ export const fullParts: readonly CiPart[] = [
     description:
       'the long scenarios of the simulator, drills, chains, accounts, recovery and released guards',
     needs: ['cometbft'],
+    inputs: testInputs('long'),
     jobs: [{ ...alone('vitest run --project long'), vitest: true }],
   },
   {
     name: 'fleet',
     description: "drains and returns of the tutorial's 12 validators on the local cloud",
     needs: [],
+    inputs: testInputs('fleet'),
     jobs: [{ ...alone('vitest run --project fleet'), vitest: true }],
   },
   {
     name: 'seeds',
     description: "1,000 of today's simulator seeds, 500 operator runs and 100 of active-active",
     needs: [],
+    inputs: simInputs,
     jobs: [
       ...[0, 250, 500, 750].map((offset) => simToday('--seeds 250', offset)),
       simToday('--gate --seeds 100'),
@@ -243,12 +323,14 @@ export const fullParts: readonly CiPart[] = [
     name: 'machines',
     description: "90 of today's seeds of drains, lost machines and capacities",
     needs: [],
+    inputs: simInputs,
     jobs: [0, 45].map((offset) => simToday('--machines --seeds 45', offset)),
   },
   {
     name: 'drivers',
     description: "200 of today's seeds of each driver against slow clients, and 20 with old files",
     needs: [],
+    inputs: simInputs,
     jobs: driverNames.flatMap((name) => [
       simToday(`--driver ${name} --seeds 200`),
       simToday(`--old-files --driver ${name} --seeds 20`),
@@ -258,6 +340,7 @@ export const fullParts: readonly CiPart[] = [
     name: 'year',
     description: 'a simulated year of drains, changes, outages and decay, and its control',
     needs: [],
+    inputs: [files('test/safety/sim/year/run.ts'), productData],
     jobs: [
       { command: npm('sim:year') },
       {
@@ -271,18 +354,31 @@ export const fullParts: readonly CiPart[] = [
     name: 'watch-days',
     description: 'a simulated day of each chain at mainnet size, with flaky endpoints and restarts',
     needs: [],
+    inputs: [files('test/system/watch/run.ts'), productData],
     jobs: Object.keys(networks).map((name) => ({ command: npm('sim:watch', `--only ${name}`) })),
   },
   {
     name: 'bundles',
     description: 'the bundles of the functions and the guard',
     needs: [],
+    inputs: [product],
     jobs: [alone(npm('bundle')), alone(npm('bundle:guard'))],
   },
   {
     name: 'rig-tests',
     description: 'the installer, documents, commands and guides on real systemd',
-    needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'openssh-client', 'xfsprogs', 'cometbft'],
+    needs: [
+      ...rigNeeds,
+      'python3-venv',
+      'venv',
+      'age',
+      'openssh-client',
+      'xfsprogs',
+      'cometbft',
+      'gaiad',
+      'tmkms',
+    ],
+    inputs: [...rigInputs('*'), { include: ['docs/{guides,operations,reference}/*'] }],
     jobs: [
       {
         command: npm('test:rig', "--exclude '**/{hand-over-cases,agave,set-ups}.*'"),
@@ -293,33 +389,30 @@ export const fullParts: readonly CiPart[] = [
   ...rowNames.map((row): CiPart => ({
     name: `life-${row}`,
     description: 'the life cycle of this set-up on real systemd',
-    needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'openssh-client'],
+    needs: [
+      ...rigNeeds,
+      'python3-venv',
+      'venv',
+      'age',
+      'openssh-client',
+      ...clientNeeds[rows[row].chain],
+    ],
+    inputs: rigInputs('set-ups'),
     jobs: [{ ...alone(`env BATON_ROW=${row} ${npm('test:rig', 'set-ups')}`), vitest: true }],
   })),
   {
     name: 'hand-overs',
     description: 'interrupted hand-overs of every chain and mode on real systemd',
     needs: [...rigNeeds, 'cometbft'],
+    inputs: handOverInputs,
     jobs: [{ ...alone(npm('test:rig', 'hand-over-cases')), vitest: true }],
   },
   {
     name: 'agave',
     description: 'moves, faults and a cluster restart of real Solana validators on real systemd',
-    needs: [
-      ...rigNeeds,
-      'libclang-dev',
-      'libprotobuf-dev',
-      'libssl-dev',
-      'libudev-dev',
-      'maven',
-      'pkg-config',
-      'protobuf-compiler',
-      'unzip',
-    ],
-    jobs: [
-      alone('node test/system/clients/solana-build.ts'),
-      { ...alone(npm('test:rig', 'agave.rig')), vitest: true },
-    ],
+    needs: [...rigNeeds, ...clientNeeds.solana],
+    inputs: rigInputs('agave'),
+    jobs: [{ ...alone(npm('test:rig', 'agave.rig')), vitest: true }],
   },
   {
     name: 'package',
@@ -332,6 +425,7 @@ export const fullParts: readonly CiPart[] = [
     name: 'rig-scenarios',
     description: 'every rig scenario and its control',
     needs: [...rigNeeds, 'cometbft'],
+    inputs: systemInputs,
     jobs: [alone(npm('rig', '--jobs 3'))],
   },
   {
@@ -347,18 +441,21 @@ export const fullParts: readonly CiPart[] = [
     name: 'prometheus',
     description: 'the metrics, rules and dashboard, with real Prometheus and Alertmanager',
     needs: ['prometheus', 'prometheus-alertmanager', 'cometbft'],
+    inputs: testInputs('prometheus'),
     jobs: [{ ...alone(npm('test:prometheus')), vitest: true }],
   },
   {
     name: 'redfish',
     description: 'the Redfish switch against the emulator of sushy-tools',
     needs: ['python3-venv'],
+    inputs: [...testsOf('redfish'), files('test/system/redfish/*')],
     jobs: [{ command: 'vitest run --project redfish', vitest: true }],
   },
   {
     name: 'drills',
     description: 'every drill, six of them on CometBFT, and their controls',
     needs: ['cometbft'],
+    inputs: [product],
     jobs: [
       ...scenarioNames.map((name) =>
         drill(
@@ -376,13 +473,15 @@ export const fullParts: readonly CiPart[] = [
     name: 'drain-chain',
     description: 'a drain of three validators on real CometBFT, which must miss no block',
     needs: ['cometbft'],
+    inputs: [files('bench/chain/drain.ts'), product],
     jobs: [alone(npm('bench:drain-chain', '--commit-ms 5000'))],
   },
   {
     name: 'clients',
     description:
       'real CometBFT, Cosmos SDK and Ethereum clients; simulated Solana, NEAR and Polkadot',
-    needs: ['cometbft'],
+    needs: ['cometbft', 'prysm'],
+    inputs: clientInputs,
     jobs: [
       ethereum,
       ethereumWatch,
@@ -391,6 +490,10 @@ export const fullParts: readonly CiPart[] = [
       { command: npm('chains', '--only solana,near,polkadot') },
     ],
   },
+];
+
+/** These run only when they are named: before a release, or after a change to their own code. */
+export const requestParts: readonly CiPart[] = [
   {
     name: 'reworded',
     description: 'the unit and integration tests with reworded messages',
@@ -409,10 +512,13 @@ export const fullParts: readonly CiPart[] = [
     needs: [],
     jobs: targets.map(({ name }) => alone(npm('mutate', `--only ${name} --without-static`))),
   },
-];
-
-/** Their results depend on the machine, so they run only when they are named. */
-export const requestParts: readonly CiPart[] = [
+  {
+    name: 'versions',
+    description: 'every version of each client in docs/reference/clients.md',
+    needs: [...Object.values(clientNeeds).flat(), 'jq'],
+    inputs: clientInputs,
+    jobs: [alone(npm('clients', '--slot-seconds 4'))],
+  },
   {
     name: 'bench',
     description: 'the short form of each benchmark',
@@ -440,3 +546,5 @@ export const requestParts: readonly CiPart[] = [
     ],
   },
 ];
+
+export const allParts = [...defaultParts, ...fullParts, ...requestParts];

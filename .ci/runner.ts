@@ -2,7 +2,6 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../adapters/os/clock.ts';
 import { runJob, type CiJob, type JobResult } from './job.ts';
-import type { Progress } from './progress.ts';
 
 /** Starts the jobs in order, as cores become free. A failure stops no other job. */
 
@@ -11,6 +10,8 @@ export interface JobGroup {
   readonly jobs: readonly CiJob[];
   /** Its jobs wait for this. */
   readonly ready?: Promise<unknown>;
+  /** Called once all its jobs have ended, and also after each failure, which an interrupt must not hide. */
+  readonly onResult?: (jobs: readonly FinishedJob[]) => void;
 }
 
 export interface RunnerOptions {
@@ -19,7 +20,6 @@ export interface RunnerOptions {
   readonly timeoutSeconds: number;
   readonly signal: AbortSignal;
   readonly print: (text: string) => void;
-  readonly progress?: Progress;
 }
 
 export interface FinishedJob extends JobResult {
@@ -34,22 +34,23 @@ const maxLinesOnSuccess = 60;
 /** A CI service may keep only the end of a run's output. */
 const maxLinesInSummary = 10;
 
-const formatTime = (ms: number): string => {
+export const formatTime = (ms: number): string => {
   const seconds = Math.round(ms / 1_000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 };
 
+export const getSpanMs = (jobs: readonly FinishedJob[]): number =>
+  Math.max(...jobs.map(({ endMs }) => endMs)) - Math.min(...jobs.map(({ startMs }) => startMs));
+
 export const runParts = async (
   parts: readonly JobGroup[],
-  { cores, logFolder, timeoutSeconds, signal, print, progress }: RunnerOptions,
+  { cores, logFolder, timeoutSeconds, signal, print }: RunnerOptions,
 ): Promise<FinishedJob[]> => {
   mkdirSync(logFolder, { recursive: true });
   const finish = async (part: string, job: CiJob, index: number): Promise<FinishedJob> => {
     const path = join(logFolder, `${part}-${index + 1}`);
     const startMs = systemClock.monotonicMs();
-    const result =
-      progress?.find(job.command) ?? (await runJob(job, { path, timeoutSeconds, signal }));
-    if (!signal.aborted) progress?.record(job.command, result);
+    const result = await runJob(job, { path, timeoutSeconds, signal });
     const endMs = systemClock.monotonicMs();
     const status = result.failed === 0 ? 'ok' : 'FAILED';
     print(`== ${part}: ${job.command}: ${status}, ${formatTime(endMs - startMs)}`);
@@ -63,7 +64,14 @@ export const runParts = async (
   const started: Promise<FinishedJob>[] = [];
   const running = new Set<Promise<FinishedJob>>();
   let free = cores;
-  for (const { name, jobs, ready } of parts) {
+  for (const { name, jobs, ready, onResult } of parts) {
+    const finished: FinishedJob[] = [];
+    const collect = (job: FinishedJob): FinishedJob => {
+      finished.push(job);
+      const isDecided = job.failed > 0 || finished.length === jobs.length;
+      if (isDecided && !signal.aborted) onResult?.(finished);
+      return job;
+    };
     await ready;
     for (const [index, job] of jobs.entries()) {
       const needed = Math.min(job.cores ?? 1, cores);
@@ -71,10 +79,12 @@ export const runParts = async (
       if (signal.aborted) return Promise.all(started);
       if (index === 0) print(`-- starting ${name}`);
       free -= needed;
-      const promise = finish(name, job, index).finally(() => {
-        free += needed;
-        running.delete(promise);
-      });
+      const promise = finish(name, job, index)
+        .then(collect)
+        .finally(() => {
+          free += needed;
+          running.delete(promise);
+        });
       running.add(promise);
       started.push(promise);
     }
@@ -99,11 +109,9 @@ export const summarize = (
     ...errors.map((error) => `  ${error}`),
     ...(output.match(/.+/g) ?? []).slice(-maxLinesInSummary).map((line) => `  | ${line}`),
   ]);
-  const table = [...Map.groupBy(jobs, ({ part }) => part)].map(([part, list]) => {
-    const startMs = Math.min(...list.map((job) => job.startMs));
-    const endMs = Math.max(...list.map((job) => job.endMs));
-    return `${row(part, endMs - startMs)}  (${count(list)})`;
-  });
+  const table = [...Map.groupBy(jobs, ({ part }) => part)].map(
+    ([part, list]) => `${row(part, getSpanMs(list))}  (${count(list)})`,
+  );
   const total = `${row('total', totalMs)}  (parts overlap)`;
   return {
     ok: jobs.some((job) => job.passed > 0) && failed.length === 0,

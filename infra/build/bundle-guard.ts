@@ -49,6 +49,9 @@ const git = (...args: readonly string[]): string | null => {
   }
 };
 
+/** As a pathspec. CI writes its record between two builds of the same source. */
+export const exceptCiRecord = ':!.ci/record.tsv';
+
 /**
  * The version from package.json, then the commit if there is one, with `+changes` if the working
  * tree differs from it.
@@ -59,7 +62,7 @@ export const formatVersion = (): string => {
   };
   const commit = git('rev-parse', '--short=12', 'HEAD');
   const changed =
-    commit !== null && git('status', '--porcelain', '--untracked-files=no') !== ''
+    commit !== null && git('status', '--porcelain', '--untracked-files=no', exceptCiRecord) !== ''
       ? '+changes'
       : '';
   return commit === null ? version : `${version} ${commit}${changed}`;

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 
 /** Whether dist/package was built from the working tree as it is now. */
 
-const sourceFolders = [
+export const sourceFolders = [
   'core',
   'adapters',
   'chains',

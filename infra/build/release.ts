@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../adapters/os/installation.ts';
+import { exceptCiRecord } from './bundle-guard.ts';
 import { readManifest } from './manifest.ts';
 import { sbomFile } from './sbom.ts';
 import { writeTarball } from './tarball.ts';
@@ -14,7 +15,9 @@ const release = join(dist, 'release');
 const staging = join(dist, 'staging');
 
 const isCleanCommit = (): boolean => {
-  const { status, stdout } = spawnSync('git', ['status', '--porcelain'], { cwd: root });
+  const { status, stdout } = spawnSync('git', ['status', '--porcelain', exceptCiRecord], {
+    cwd: root,
+  });
   return status === 0 && stdout.length === 0;
 };
 

@@ -1,43 +1,29 @@
-import { spawnSync } from 'node:child_process';
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { installStages } from '../../../.ci/install.ts';
-import { defaultParts, fullParts, requestParts } from '../../../.ci/parts.ts';
+import { allParts, defaultParts } from '../../../.ci/parts.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { controls } from '../../safety/model/controls.ts';
 import { scopes } from '../../safety/model/scopes.ts';
-import { tempDirForTest } from '../../support/temp-dir.ts';
+import { ci, failFor, node } from './fake-npm.ts';
 
-const allParts = [...defaultParts, ...fullParts, ...requestParts];
 const findPart = (name: string) => allParts.find((part) => part.name === name);
 
-const node = (file: string, args: string[], options = {}) =>
-  spawnSync(process.execPath, [join(root, file), ...args], { encoding: 'utf8', ...options });
-
-/** Runs CI with an npm that records its arguments, and fails for those that match `failing`. */
-const ci = (args: string[], failing = 'nothing', cwd = tempDirForTest('ci-')) => {
-  writeFileSync(join(cwd, 'calls'), '');
-  writeFileSync(
-    join(cwd, 'npm'),
-    `#!/bin/sh\necho "$*" >>calls\ncase "$*" in *"${failing}") exit 1 ;; esac\n`,
-  );
-  chmodSync(join(cwd, 'npm'), 0o755);
-  const env = { ...process.env, PATH: `${cwd}:${process.env['PATH']}` };
-  const { status, stdout, stderr } = node('.ci/main.ts', args, { cwd, env });
-  const calls = readFileSync(join(cwd, 'calls'), 'utf8').split('\n').slice(0, -1);
-  return { status, stdout, stderr, calls };
-};
-
 describe('.ci/run', () => {
-  test('starts with lint and types, and runs the searches and the quick tests', () => {
-    expect(defaultParts.map(({ name }) => name).join(' ')).toBe(
-      'lint types sim fuzz test integration slow drill hand-over replay explore tarball',
+  test('runs the linters, the searches and the quick tests', () => {
+    expect(
+      defaultParts
+        .map(({ name }) => name)
+        .toSorted()
+        .join(' '),
+    ).toBe(
+      'drill explore fuzz hand-over integration lint manual replay sim slow tarball test types',
     );
   });
 
   test('runs every scope and control, also after one has failed, and then fails', () => {
-    const { status, stdout, calls } = ci(['explore'], '--scope relinquish');
+    const { status, stdout, calls } = ci(['explore'], failFor('--scope relinquish'));
     const expected = [
       ...scopes.map(({ name }) => `--scope ${name}`),
       ...controls.map(({ name }) => `--control ${name}`),
@@ -47,28 +33,12 @@ describe('.ci/run', () => {
     expect(status).toBe(1);
   });
 
-  test('--resume repeats only what has not passed on these files', () => {
-    const cwd = tempDirForTest('ci-');
-    const sh = (script: string) => expect(spawnSync('sh', ['-ec', script], { cwd }).status).toBe(0);
-    const resume = () => ci(['types', '--resume'], 'nothing', cwd).calls.length;
-    // Without git, nothing shows that the files are the same.
-    expect([resume(), resume()]).toEqual([2, 2]);
-    sh(`printf 'calls\\nnpm\\n.cache\\n' >.gitignore; touch tracked; git init -q; git add .
-      git -c user.name=ci -c user.email=ci@example.org commit -qm files`);
-    expect([resume(), resume()]).toEqual([2, 0]);
-    expect(ci(['types'], 'node20 --', cwd)).toMatchObject({ status: 1, calls: { length: 2 } });
-    expect([resume(), resume()]).toEqual([1, 0]);
-    for (const change of ['echo 1 >tracked', 'echo 1 >new', 'echo 2 >new']) {
-      sh(change);
-      expect(resume()).toBe(2);
-    }
-  });
-
-  test('--full leaves out only the benchmarks, unless they are named', () => {
+  test('--full leaves out the parts for a release, unless they are named', () => {
     const select = (...args: string[]): unknown => JSON.parse(ci(['--matrix', ...args]).stdout);
     const names = allParts.map(({ name }) => name);
-    expect(select('--full')).toEqual(names.filter((name) => name !== 'bench'));
-    expect(select('--full', 'bench')).toEqual(names);
+    const byName = ['reworded', 'planted', 'mutate', 'versions', 'bench'];
+    expect(select('--full')).toEqual(names.filter((name) => !byName.includes(name)));
+    expect(select('--full', ...byName)).toEqual(names);
   });
 
   test('runs only the named parts', () => {
@@ -127,6 +97,7 @@ describe('.ci/run', () => {
         .flat()
         .map(({ command }) => command);
     expect(install('explore', () => false)).toEqual([]);
+    expect(install('life-solana', () => true)[0]).toContain('solana-build');
     expect(install('package', () => true)).toEqual([]);
     expect(install('slow', (check) => check.includes('java'))).toEqual([
       expect.stringContaining('--no-install-recommends openssh-client openssh-server shellcheck >'),
@@ -141,7 +112,7 @@ describe('the explorer does not pass without searching', () => {
     ['--control', 'stop'],
     ['--most', 'many'],
   ])('%s %s is refused', (...args) => {
-    const { status, stderr } = node('test/safety/model/explore.ts', args, { timeout: 30_000 });
+    const { status, stderr } = node('test/safety/model/explore.ts', args);
     expect([status, stderr.split(':')[0]]).toEqual([2, `${args[0]} is "${args[1]}"`]);
   });
 });

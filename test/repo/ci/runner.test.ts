@@ -131,7 +131,7 @@ test('an interrupt stops the running job and starts no other', async () => {
     { part: [{ command: `touch ${first}; sleep 60` }, { command: `touch ${second}` }] },
     { cores: 1, signal: interrupt.signal },
   );
-  await expect.poll(() => existsSync(first), { timeout: 30_000 }).toBe(true);
+  await expect.poll(() => existsSync(first)).toBe(true);
   interrupt.abort();
   expect((await running).counts).toBe('0 passed, 1 failed');
   expect(existsSync(second)).toBe(false);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { defaultParts, fullParts, requestParts } from '../../../.ci/parts.ts';
+import { allParts } from '../../../.ci/parts.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import { parseGuardConfig } from '../../../guard/config/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
@@ -71,9 +71,7 @@ describe.each(documents)('%s', (file) => {
 });
 
 describe('scripts that the documents name', () => {
-  const ci = [...defaultParts, ...fullParts, ...requestParts]
-    .flatMap(({ jobs }) => jobs.map(({ command }) => command))
-    .join('\n');
+  const ci = allParts.flatMap(({ jobs }) => jobs.map(({ command }) => command)).join('\n');
   /** Scripts that a test runs, or that are only run manually. */
   const elsewhere: Readonly<Record<string, string>> = {
     template: 'infra/stack/template.test.ts',

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { root } from '../../../adapters/os/installation.ts';
+import { settings } from '../../safety/sim/drivers/clients/lightning.ts';
 import { Guide } from '../../support/guide.ts';
 
 /**
@@ -48,3 +50,9 @@ test.each(['cosmos-guide.rig.test.ts', 'stages.rig.test.ts', 'life-cycle/enter.t
     }
   },
 );
+
+test('the simulator runs Lightning with the settings of its guide', () => {
+  const file = Guide.read('docs/guides/other-chains.md').block('Lightning', 'yaml');
+  const [shown] = (parse(file) as { validators: [object] }).validators;
+  expect(shown).toEqual({ ...shown, ...settings });
+});

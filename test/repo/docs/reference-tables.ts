@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { readRecord } from '../../../.ci/record.ts';
 import { replaceSection } from '../../../bench/page.ts';
 import { registry } from '../../../chains/registries/chains.ts';
 import { node, policy, validatorConfig } from '../../../core/config/config.ts';
@@ -7,7 +8,9 @@ import { guardConfig } from '../../../guard/config/config.ts';
 import type { Parameter } from '../../../infra/stack/helpers/parameter-types.ts';
 import { outputs } from '../../../infra/stack/outputs.ts';
 import { parameterGroups, parameters } from '../../../infra/stack/parameters.ts';
-import { read } from './extract-commands.ts';
+import { clientTests } from '../../system/clients/client-tests.ts';
+import { describeResult, formatTable as formatVersions } from '../../system/clients/table.ts';
+import { read, root } from './extract-commands.ts';
 import { listSupportedChains } from './supported-chains.ts';
 
 /** Renders the reference's tables of defaults and limits from the schemas that enforce them. */
@@ -69,7 +72,17 @@ export const fillFieldTable = (page: string, name: string, schema: z.ZodType): s
 
 const fillChains = (page: string, docsFolder: string): string => {
   const header = ['Chain', 'Set-ups', 'State'];
-  return replaceSection(page, 'chains', formatTable(header, listSupportedChains(docsFolder)));
+  return replaceSection(
+    page,
+    'chains',
+    formatTable(header, listSupportedChains(docsFolder, readRecord(root))),
+  );
+};
+
+const renderClientsPage = (page: string): string => {
+  const entry = readRecord(root).get('versions');
+  const results = new Map(clientTests.map((row) => [row, describeResult(row, entry)]));
+  return replaceSection(fillChains(page, '../'), 'clients', formatVersions(results).trimEnd());
 };
 
 const renderChainDefaults = (): string => {
@@ -136,6 +149,6 @@ export const renderReferencePages = (): [string, string][] =>
     'docs/reference/chains.md': renderChainsPage,
     'docs/reference/guard-file.md': (page: string) => fillFieldTable(page, 'guard', guardConfig),
     'README.md': (page: string) => fillChains(page, 'docs/'),
-    'docs/reference/clients.md': (page: string) => fillChains(page, '../'),
+    'docs/reference/clients.md': renderClientsPage,
     'docs/reference/parameters.md': renderParametersPage,
   }).map(([file, render]) => [file, render(read(file))]);

@@ -1,12 +1,11 @@
-import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { elapsedMs } from '../../../core/safety/time.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { clientTests, type ClientTest } from './client-tests.ts';
-import { pageFile, updatePage, formatTable } from './table.ts';
+import { formatName, formatTable } from './table.ts';
 
 /**
- * `npm run clients [-- --only CHAIN,… --quick --record --write --slot-seconds N]`: builds the
+ * `npm run clients [-- --only CHAIN,… --quick --record --slot-seconds N]`: builds the
  * real clients, runs Baton against them, and prints the table of docs/reference/clients.md.
  */
 
@@ -16,7 +15,6 @@ const { values } = parseArgs({
     quick: { type: 'boolean', default: false },
     record: { type: 'boolean', default: false },
     'slot-seconds': { type: 'string', default: '2' },
-    write: { type: 'boolean', default: false },
   },
 });
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -41,11 +39,9 @@ if (only?.some((chain) => !known.includes(chain))) {
 if (!/^([2-9]|1[0-2])$/.test(options.slotSeconds)) {
   refuse(`--slot-seconds is ${options.slotSeconds}: expected a whole number from 2 to 12`);
 }
-if (values.quick && values.write) refuse('--write needs whole runs: leave out --quick');
 
 const chosen = offered.filter(({ chain }) => only?.includes(chain) ?? true);
 const results = new Map(chosen.map((clientTest) => [clientTest, 'not run']));
-const formatName = ({ client, version }: ClientTest): string => `${client} ${version}`;
 const unbuilt =
   only === undefined ? chosen.filter((clientTest) => clientTest.isBuilt?.() === false) : [];
 for (const clientTest of unbuilt) {
@@ -104,7 +100,7 @@ for (const clientTest of built.filter(({ runsAlone }) => runsAlone))
 
 process.stdout.write(formatTable(results));
 if (values.quick) log('--quick has run whole nodes of the last version only.');
-if (values.write) {
-  for (const clientTest of unbuilt) results.delete(clientTest);
-  writeFileSync(pageFile, updatePage(readFileSync(pageFile, 'utf8'), clientTests, results));
+for (const [clientTest, result] of results) {
+  if (result !== 'passed' || clientTest.standIn) continue;
+  process.stdout.write(`Real client: ${formatName(clientTest)}\n`);
 }

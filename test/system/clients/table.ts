@@ -1,11 +1,7 @@
-import { join } from 'node:path';
-import { root } from '../../../adapters/os/installation.ts';
+import type { PartRecord } from '../../../.ci/record.ts';
 import type { ClientTest } from './client-tests.ts';
 
 /** The table of docs/reference/clients.md. */
-
-export const pageFile = join(root, 'docs', 'reference', 'clients.md');
-const between = /(?<=<!-- clients -->\n)[\s\S]*?(?=<!-- \/clients -->)/;
 
 export type Results = ReadonlyMap<ClientTest, string>;
 
@@ -19,21 +15,14 @@ export const formatTable = (results: Results): string =>
     ...[...results].map(([clientTest, result]) => `${formatRowStart(clientTest)}${result} |\n`),
   ].join('');
 
-/** The page's result for exactly this row. */
-export const findResult = (page: string, clientTest: ClientTest): string | undefined =>
-  page
-    .split('\n')
-    .find((line) => line.startsWith(formatRowStart(clientTest)))
-    ?.slice(formatRowStart(clientTest).length, -2);
+export const formatName = ({ client, version }: ClientTest): string =>
+  `${client} ${version.replace(/^v/, '')}`;
 
-/**
- * The page with these results. A row that did not run keeps its result, unless the row has changed.
- */
-export const updatePage = (page: string, all: readonly ClientTest[], results: Results): string => {
-  if (!between.test(page)) throw new Error(`${pageFile} lacks the markers <!-- clients -->`);
-  const rows = all.map(
-    (clientTest) =>
-      [clientTest, results.get(clientTest) ?? findResult(page, clientTest) ?? 'not run'] as const,
-  );
-  return page.replace(between, () => formatTable(new Map(rows)));
+/** @param entry of the part `versions`, which names each real client that has passed. */
+export const describeResult = (clientTest: ClientTest, entry: PartRecord | undefined): string => {
+  if (!entry) return 'no recorded run';
+  const isPassed = clientTest.standIn
+    ? entry.result === 'passed'
+    : entry.clients.includes(formatName(clientTest));
+  return `${isPassed ? 'passed' : 'no pass'} at \`${entry.commit}\``;
 };

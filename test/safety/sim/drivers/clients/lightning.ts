@@ -1,18 +1,31 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { parse } from 'yaml';
 import type { CommandResult } from '../../../../../adapters/os/commands.ts';
-import { Guide } from '../../../../support/guide.ts';
 import { failure, printed } from '../../operator/systemd.ts';
 import { json, type Request, type Response } from '../loopback.ts';
 import type { Client, DriverModel, Network, Site } from '../network.ts';
 
 /** lnd with the settings of its guide. Each vantage is a proxy to bitcoind, and to the lnd that runs. */
 
-const validatorsFile = Guide.read('docs/guides/other-chains.md').block('Lightning', 'yaml');
-const [settings] = (
-  parse(validatorsFile) as { validators: [Record<'chain' | 'policy' | 'timing', Network['chain']>] }
-).validators;
+/** A test compares them with the guide, so that an edit of its prose outdates no simulation. */
+export const settings = {
+  chain: {
+    kind: 'systemd',
+    progressPath: '/v1/getinfo',
+    progressPointer: '/block_height',
+    headPath: '/rest/chaininfo.json',
+    headPointer: '/blocks',
+  },
+  policy: {
+    mode: 'approve',
+    approvers: ['role/baton-approver'],
+    evidence: ['stopped', 'powered-off'],
+    haltAfterMs: 3_600_000,
+    watermarkMargin: 1,
+    powerOn: true,
+  },
+  timing: { verifyDeadlineMs: 3_600_000 },
+};
 
 const tickMs = 1_000;
 /** Sooner than Bitcoin's, to keep runs short, but later than a watcher's life and Verify's default. */
