@@ -20,6 +20,11 @@ updates:
       - dependency-name: jsonata
       # The types of the oldest Node that Baton supports.
       - dependency-name: '@node20/node'
+      # These ship in the package, and their next major versions need Node 22.
+      - dependency-name: '*commander*'
+        update-types: ['version-update:semver-major']
+      - dependency-name: tar
+        update-types: ['version-update:semver-major']
       # These follow the functions' runtime.
       - dependency-name: node
         update-types: ['version-update:semver-major']
@@ -27,7 +32,7 @@ updates:
         update-types: ['version-update:semver-major']
 
   - package-ecosystem: github-actions
-    directory: /
+    directories: [/, /.github/actions/prepare]
     schedule:
       interval: weekly
     groups:

@@ -9,13 +9,12 @@ on:
   workflow_dispatch:
     inputs:
       full:
-        description: Run every part except the benchmarks
+        description: Run the parts of --full
         type: boolean
         default: false
-      bench:
-        description: Run the benchmarks
-        type: boolean
-        default: false
+      parts:
+        description: Further parts, such as bench, or planted mutate reworded before a release
+        type: string
 
 permissions:
   contents: read
@@ -24,80 +23,100 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+env:
+  FULL: ${{ (github.event_name == 'schedule' || inputs.full) && '--full' || '' }}
+  BUILDS: ${{ (github.event_name == 'schedule' || inputs.full || inputs.parts) && 'full' || 'default' }}
+
 jobs:
-  select:
+  # Builds the clients and the rig's root file system once, before the parts that share them.
+  build:
     runs-on: ubuntu-24.04
-    timeout-minutes: 15
+    timeout-minutes: 360
     outputs:
       parts: ${{ steps.parts.outputs.parts || '[""]' }}
-    env:
-      FULL: ${{ (github.event_name == 'schedule' || inputs.full) && '--full' || '' }}
-      BENCH: ${{ inputs.bench && 'bench' || '' }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: ./.github/actions/prepare
+        id: prepare
         with:
-          node-version: 24
+          builds: ${{ env.BUILDS }}
       # Otherwise one job, whose part is empty, runs the default parts.
       - id: parts
-        if: env.FULL || env.BENCH
+        if: env.BUILDS == 'full'
+        env:
+          PARTS: ${{ inputs.parts }}
         run: |
-          parts=$(.ci/run --matrix ${FULL:+"$FULL"} ${BENCH:+"$BENCH"})
+          read -ra selection <<<"$FULL $PARTS"
+          parts=$(.ci/run --matrix "${selection[@]}")
           echo "parts=$parts" >>"$GITHUB_OUTPUT"
+      - name: Build
+        if: steps.prepare.outputs.cache-hit != 'true'
+        env:
+          SCOPE: ${{ env.BUILDS == 'full' && '--full' || '' }}
+        run: |
+          sudo env "PATH=$PATH" .ci/run --install ${SCOPE:+"$SCOPE"}
+          sudo mkdir -p .cache/clients
+          sudo tar --numeric-owner -cf "$RUNNER_TEMP/builds.tar" .cache/{bin,clients,rig}
+      - uses: actions/cache/save@v4
+        if: steps.prepare.outputs.cache-hit != 'true'
+        with:
+          path: ${{ runner.temp }}/builds.tar
+          key: ${{ steps.prepare.outputs.cache-key }}
 
   ci:
-    needs: select
+    needs: build
+    # A client that does not build must not keep the searches from running.
+    if: ${{ !cancelled() }}
     name: ${{ matrix.part || 'ci' }}
     strategy:
       fail-fast: false
       matrix:
-        part: ${{ fromJSON(needs.select.outputs.parts) }}
+        part: ${{ fromJSON(needs.build.outputs.parts) }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.part && 360 || 90 }}
+    outputs:
+      stalled: ${{ steps.run.outputs.stalled }}
     steps:
       - uses: actions/checkout@v5
         with:
           # The compatibility tests check out the released commits.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: ./.github/actions/prepare
         with:
-          node-version: 24
-      - uses: actions/setup-go@v6
-        with:
-          go-version: stable
-          cache: false
-      # The other Python tools keep the system's python3, so only this one name joins the PATH.
-      - uses: actions/setup-python@v6
-        id: python
-        with:
-          python-version: '3.13'
-          update-environment: false
-      - name: Provide python3.13 for LocalStack
-        env:
-          PYTHON: ${{ steps.python.outputs.python-path }}
-        run: sudo ln -sf "$PYTHON" /usr/local/bin/python3.13
-      - name: Install micromamba, from which the rig gets Docker Compose
-        if: matrix.part == 'rig-tests' || startsWith(matrix.part, 'life-')
-        uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      - name: Install Debian's archive keys, which verify the rig's root file system
-        run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring
+          builds: ${{ env.BUILDS }}
       # Root is needed to install packages and to boot the rig's machines.
       - name: Run .ci/run
+        id: run
         env:
           PART: ${{ matrix.part }}
-        run: sudo env "PATH=$PATH" .ci/run ${PART:+"$PART"}
+        run: |
+          status=0
+          sudo env "PATH=$PATH" .ci/run ${PART:+"$PART"} || status=$?
+          [ "$status" = 4 ] || exit "$status"
+          echo "stalled=$PART" >>"$GITHUB_OUTPUT"
       - name: Keep the logs
-        if: failure()
+        if: failure() || steps.run.outputs.stalled
         uses: actions/upload-artifact@v6
         with:
           name: logs-${{ matrix.part || 'ci' }}
           path: .cache/ci/**/*.log
           include-hidden-files: true
+
+  # A job of its own, so that a validator that stays down cannot hide one that signs twice.
+  liveness:
+    needs: ci
+    if: ${{ !cancelled() && needs.ci.outputs.stalled }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - env:
+          PART: ${{ needs.ci.outputs.stalled }}
+        run: |
+          echo "A new seed was safe, but did not recover. See the log of the job $PART." >&2
+          exit 1
 
   # The commands for a real stack run on an operator's laptop.
   macos:
