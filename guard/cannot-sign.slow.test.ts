@@ -9,19 +9,19 @@ import { createRecords } from '../adapters/aws/stores/records.ts';
 import { bundledBlstNames } from '../adapters/os/native-libraries.ts';
 import { parseDistressCode, reportsCannotSign } from '../core/compat/legacy-text.ts';
 import type { NodeReport } from '../core/safety/report.ts';
-import { bundleGuard } from '../infra/build/bundle-guard.ts';
 import { startDynamo } from '../local/dynamo.ts';
 import { amber, v } from '../test/support/core.ts';
 import { guardFiles, makeGuardFile } from '../test/support/guard/guard-files.ts';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { writeStoppedSystemctl } from '../test/support/systemd/stopped-unit.ts';
 import { waitUntil } from '../test/support/wait.ts';
+import { builtStack } from '../test/support/built-stack.ts';
 
 /** The bundled guard reports that it cannot sign, before it has been given any key. */
 
 const builds = mkdtempSync(join(tmpdir(), 'cannot-sign-'));
-beforeAll(async () => {
-  await bundleGuard({ outdir: join(builds, 'intact') });
+beforeAll(() => {
+  cpSync(join(builtStack, 'guard'), join(builds, 'intact'), { recursive: true });
   cpSync(join(builds, 'intact'), join(builds, 'broken'), { recursive: true });
   const machOHeader = Buffer.alloc(4_096, 'cffaedfe', 'hex');
   for (const name of Object.values(bundledBlstNames))

@@ -9,6 +9,7 @@ import { t } from '../test/support/core.ts';
 import { makeGuardFile, guardFiles } from '../test/support/guard/guard-files.ts';
 import { writeStoppedSystemctl } from '../test/support/systemd/stopped-unit.ts';
 import { openSuccession } from './machine/succession.ts';
+import { builtGuard } from '../test/support/built-stack.ts';
 
 /**
  * A guard starts from the file that `baton init` writes, for each chain and custody. None of its
@@ -45,21 +46,17 @@ const run = (file: string, succession?: string): Promise<{ reads: number; output
     const bin = join(root, 'bin');
     mkdirSync(bin);
     writeStoppedSystemctl(bin, succession ? { ActiveState: 'active', SubState: 'running' } : {});
-    const guard = spawn(
-      process.execPath,
-      [join(import.meta.dirname, 'main.ts'), '--config', file],
-      {
-        env: {
-          PATH: [bin, process.env['PATH'] ?? ''].join(delimiter),
-          BATON_ROOT: root,
-          BATON_SUCCESSION: succession,
-          AWS_ENDPOINT_URL: url,
-          AWS_ACCESS_KEY_ID: 'none',
-          AWS_SECRET_ACCESS_KEY: 'none',
-          AWS_EC2_METADATA_DISABLED: 'true',
-        },
+    const guard = spawn(process.execPath, [builtGuard, '--config', file], {
+      env: {
+        PATH: [bin, process.env['PATH'] ?? ''].join(delimiter),
+        BATON_ROOT: root,
+        BATON_SUCCESSION: succession,
+        AWS_ENDPOINT_URL: url,
+        AWS_ACCESS_KEY_ID: 'none',
+        AWS_SECRET_ACCESS_KEY: 'none',
+        AWS_EC2_METADATA_DISABLED: 'true',
       },
-    );
+    });
     let reads = 0;
     onReportRead = () => {
       reads += 1;

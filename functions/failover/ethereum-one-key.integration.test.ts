@@ -128,6 +128,9 @@ const verifyUntilDone = async (script: Partial<ChainScript>) => {
   const watermark = estimateWatermark(epochSlot(0) + 2, { kind: 'eip3076', slotsPerEpoch: 32 });
   const claim = run('one');
   world.lease = makeLease({ term: t(2), phase: 'RELEASED', holder: birch, claim, watermark });
+  // Five probes a second, for half an hour, would take most of a minute to compute.
+  const sleep = world.clock.sleep.bind(world.clock);
+  world.clock.sleep = (length, signal) => sleep(durationMs(Math.max(length, 3_000)), signal);
   let progress = { pass: 0, waitedMs: 0, baseline: null as number | null };
   for (;;) {
     const input = { validator: v, term: t(2), claim, holder: birch, ...progress };

@@ -14,6 +14,7 @@ import { executionName, validatorId, type ExecutionName } from '../../core/safet
 import { operatorArns } from '../../local/cloud.ts';
 import { releasedTree, releases, type Release } from './tree.ts';
 import { waitUntil } from '../support/wait.ts';
+import { builtGuard, builtStack, patientTimers } from '../support/built-stack.ts';
 
 /** Each release's command line, from the git history, reads an approved move of the current stack. */
 
@@ -30,7 +31,8 @@ beforeAll(async () => {
     scenario: scenarios.switchover,
     guarded: true,
     keep: false,
-    built: null,
+    built: join(builtStack, 'template.yaml'),
+    guardMain: builtGuard,
     withSlack: false,
     progress: () => undefined,
     onClose: (cleanUp) => {
@@ -56,6 +58,7 @@ const runReleased = async (release: Release, ...args: string[]): Promise<unknown
   const env = {
     ...cloud.endpoints,
     HOME: dir,
+    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
     AWS_ENDPOINT_URL: cloud.endpoints['AWS_ENDPOINT_URL_STS'],
     AWS_EC2_METADATA_DISABLED: 'true',
     AWS_REGION: 'us-east-1',
@@ -66,9 +69,13 @@ const runReleased = async (release: Release, ...args: string[]): Promise<unknown
     BATON_STATE_MACHINE: cloud.deployment.stateMachineArn,
   };
   const main = join(releasedTree(release), 'cli', 'baton.ts');
-  const { stdout } = await promisify(execFile)(process.execPath, [main, ...args, '--json'], {
-    env,
-  });
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    ['--import', patientTimers, main, ...args, '--json'],
+    {
+      env,
+    },
+  );
   return JSON.parse(stdout);
 };
 

@@ -11,7 +11,7 @@ import { rootArn, type AwsServer } from '../../local/aws/server.ts';
 import { buildEndpoints } from '../../local/cloud.ts';
 import { drillTiming, ids } from '../../cli/operations/sandbox/enrol.ts';
 import { until } from '../../local/until.ts';
-import { guardMain, guardUnitName } from '../../cli/operations/sandbox/world.ts';
+import { guardUnitName } from '../../cli/operations/sandbox/world.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { client, dir, dynamo, records, useCli } from '../support/cli/cli-harness.ts';
@@ -21,6 +21,7 @@ import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample } from './stored.ts';
 import { releasedTree, releases } from './tree.ts';
 import { hangMs } from '../support/wait.ts';
+import { builtGuard, patientTimers } from '../support/built-stack.ts';
 
 /**
  * Active-active signing during an upgrade. A release's guard, with the membership that the release
@@ -96,13 +97,13 @@ const startMember = async (
     custody: 'gate',
     chain: { ...stored?.config.chain, socket: `unix://${socketPath}`, rpc },
     unit: 'cometbft.service',
-    timing: drillTiming,
+    timing: { ...drillTiming, leaseMs: 60_000 },
     build: 'test',
     paths,
   };
   const file = sandbox.write('etc/baton/hub.json', JSON.stringify(config), 0o600);
   sandbox.unit(guardUnitName(hub), {
-    argv: [process.execPath, main, '--config', file],
+    argv: [process.execPath, '--import', patientTimers, main, '--config', file],
     restart: 'always',
     stopMs: 4_000,
   });
@@ -140,7 +141,7 @@ test.each(releases)(
     const shared = { aws, keyId: keys.keyId, rpc: rpc.url };
     const [oldSigns, newSigns] = await Promise.all([
       startMember(ids.birch, { ...shared, main: join(releasedTree(release), 'guard', 'main.ts') }),
-      startMember(ids.amber, { ...shared, main: guardMain }),
+      startMember(ids.amber, { ...shared, main: builtGuard }),
     ]);
     const gate = async (subcommand: string, node: string): Promise<void> => {
       const { exitCode, text } = await baton('gate', subcommand, hub, node, '--yes');

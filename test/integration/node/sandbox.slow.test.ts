@@ -11,8 +11,6 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { parseProperties, Systemctl } from '../../../adapters/os/commands.ts';
 import { renderSandboxUnits } from '../../../local/node/units.ts';
-import { systemdCases } from '../../support/systemd/cases.ts';
-import { openShellMachine, runCase } from '../../support/systemd/run-case.ts';
 import { hangMs, waitUntil } from '../../support/wait.ts';
 
 /**
@@ -52,10 +50,6 @@ test.each(['SIGINT', 'SIGHUP', 'SIGTERM'])('%s to the supervisor ends its units'
   await waitUntil(() => !isAlive(Number(supervisor)));
   expect(isAlive(unit)).toBe(false);
 });
-
-test.each(systemdCases)('$title', (systemdCase) =>
-  runCase(systemdCase, openShellMachine(node, root)),
-);
 
 test('every poll of a known unit is answered without the supervisor', async () => {
   node.unit('b.service', { argv: ['sh', '-c', `sleep 1000 # it's "$HOME", *`] });

@@ -1,17 +1,21 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { Table } from '../../../adapters/aws/stores/items.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
+import type { Clock } from '../../../core/safety/time.ts';
 import { selfTestResponse, type SelfTestCheck } from '../../../core/self-test/check.ts';
-import { templateFile } from '../../../infra/build/built.ts';
-import { bundleFunctions } from '../../../infra/build/bundle.ts';
+import { templateFile, findBundles } from '../../../infra/build/built.ts';
 import type { Call, Service } from '../../../local/aws/server.ts';
 import { startCloud, type Cloud } from '../../../local/cloud.ts';
-import { account, loadDeployment, region } from '../../../local/deployment.ts';
+import { account, loadDeployment, region, type Artifacts } from '../../../local/deployment.ts';
 import { PolicyEnforcer } from '../../infra/iam/policy-enforcer.ts';
 import { collectPolicies, type Policy } from '../../infra/iam/stack.ts';
+import { hangMs } from '../../support/wait.ts';
+import { builtStack, patientTimers } from '../../support/built-stack.ts';
+import { ManualTimeouts } from '../../support/patient-clock.ts';
 
 /** A new stack with the template's defaults and no validator, whose policies are enforced. */
 
@@ -34,6 +38,8 @@ export interface ExerciseCloud {
   readonly calls: readonly Call[];
   /** The calls that the policies denied since the last `plant`. */
   denied(): string[];
+  /** A task of the workflow times out only when the test calls this. */
+  expireTasks(): void;
   /** Replaces all faults. */
   plant(faults: Faults): void;
   /** Invokes the function, and returns its checks by name. */
@@ -49,10 +55,34 @@ const withFixedId = (call: Call): Call =>
       .replaceAll(/(?<=approval#0{20})[a-f0-9]{12}/g, 'a'),
   ) as Call;
 
+/** The built functions, with time limits that a busy machine does not reach. */
+const loadPatientArtifacts = (dir: string): Artifacts => {
+  const deployment = loadDeployment(templateFile, {});
+  const functions = deployment.functions.map((deployed) => ({ ...deployed, timeoutMs: hangMs }));
+  const bundles = findBundles(functions, join(builtStack, 'functions')).map((bundle) => {
+    const file = join(dir, `${bundle.name}.mjs`);
+    const [timers, handler] = [patientTimers, bundle.file].map((path) => JSON.stringify(path));
+    writeFileSync(file, `import ${timers};\nexport * from ${handler};\n`);
+    return { ...bundle, file };
+  });
+  return { deployment: { ...deployment, functions }, bundles };
+};
+
+/** The cloud's shorter sleeps are delays and retries. */
+const minTaskTimeoutMs = 10_000;
+
 export const startExerciseCloud = async (): Promise<ExerciseCloud> => {
   const dir = mkdtempSync(join(tmpdir(), 'baton-exercise-'));
-  const deployment = loadDeployment(templateFile, {});
-  const bundles = await bundleFunctions(deployment.functions, join(dir, 'bundles'));
+  const { deployment, bundles } = loadPatientArtifacts(dir);
+  const timeouts = new ManualTimeouts();
+  const clock: Clock = {
+    ...systemClock,
+    sleep: async (length, signal) => {
+      const isTaskTimeout = length >= minTaskTimeoutMs && length < hangMs;
+      if (isTaskTimeout) await once(timeouts.timeout(length), 'abort', { signal });
+      else await systemClock.sleep(length, signal);
+    },
+  };
   const calls: Call[] = [];
   let faults: Faults = {};
   const intact = new PolicyEnforcer(collectPolicies(deployment.resolved), deployment);
@@ -64,7 +94,7 @@ export const startExerciseCloud = async (): Promise<ExerciseCloud> => {
   };
   const cloud = await startCloud({
     dir,
-    clock: systemClock,
+    clock,
     machines: { get: () => undefined },
     artifacts: { deployment, bundles },
     extend: (services) => services.map(withKmsFault),
@@ -85,6 +115,7 @@ export const startExerciseCloud = async (): Promise<ExerciseCloud> => {
     table: { client, table: deployment.table },
     calls,
     denied: () => [...enforcer.refused],
+    expireTasks: () => timeouts.expire(),
     plant: (next) => {
       faults = next;
       calls.length = 0;

@@ -15,7 +15,6 @@ import type { Policy } from '../../infra/iam/stack.ts';
 import { makeApproval } from '../../support/core.ts';
 import { wording } from '../../support/message-matchers.ts';
 import { startExerciseCloud, type ExerciseCloud } from './exercise-cloud.ts';
-import { waitUntil } from '../../support/wait.ts';
 
 /** The self-test's failover on the local cloud: real bundles, state machine and policies. */
 
@@ -45,16 +44,8 @@ const listItemKeys = async (): Promise<string[]> => {
 
 beforeAll(async () => {
   stack = await startExerciseCloud();
-  // A run has a time limit, which cold starts and first policy evaluations can use up on a busy
-  // machine. This one may therefore end in any way.
-  await stack.cloud.lambda.invoke('baton-self-test', {});
-  const isIdle = (): boolean =>
-    stack.cloud.states.executions().every(({ status }) => status !== 'RUNNING');
-  await waitUntil(isIdle);
-  for (const pk of await listItemKeys()) await deleteItem(stack.table, pk);
-  for (const { id: GrantId, grantee } of [...stack.cloud.kms.grants]) {
-    stack.cloud.kms.serve('RetireGrant', { GrantId }, { arn: grantee });
-  }
+  // Cold starts would count against the throwaway validator's deadlines.
+  await stack.cloud.warmUp();
 });
 beforeEach(() => {
   stack.plant({});
@@ -229,7 +220,17 @@ describe('a missing permission is named', () => {
     ['AnswerRole', 'WakeExecution', 'perform: states:SendTaskSuccess'],
     ['SelfTestRole', 'ThrowawayAnswer', '403'],
   ])('%s without %s fails approval', async (role, sid, quoted) => {
-    stack.plant({ changePolicy: without(role, sid) });
+    let isCleaningUp = false;
+    stack.plant({
+      changePolicy: without(role, sid),
+      // The clean-up waits until the request for approval has expired.
+      onCall: ({ action, caller }) => {
+        if (isCleaningUp || action !== 'DescribeExecution') return;
+        if (!caller.arn.endsWith('/baton-self-test')) return;
+        isCleaningUp = true;
+        stack.expireTasks();
+      },
+    });
     const checks = await stack.run();
 
     expect(listIn(checks, 'failed')).toEqual(['approval']);
