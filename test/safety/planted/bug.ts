@@ -1,11 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Property } from '../sim/checks/violations.ts';
 
 /** A planted bug is a plausible mistake, written as a patch to the real code. */
 export interface Bug {
   readonly name: string;
   /** The mistake, in one sentence. */
   readonly story: string;
+  /** Only a violation of this property catches it. The default is safety. */
+  readonly violates?: Property;
   readonly edits: readonly Edit[];
   /** Tried in order, until one catches the bug. */
   readonly catchers: readonly Catcher[];

@@ -1,16 +1,21 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { exploreArgs, type Catcher } from './bug.ts';
+import { join } from 'node:path';
+import type { Property } from '../sim/checks/violations.ts';
+import { exploreArgs, sim, type Catcher } from './bug.ts';
 
 /** Runs one catcher in a copy of the tree. */
 
 export type CatcherResult =
   | { readonly outcome: 'passed' }
   /** `caught` is a violation. Any other failure is `inconclusive`. */
-  | { readonly outcome: 'caught' | 'inconclusive'; readonly detail: string };
+  | {
+      readonly outcome: 'caught' | 'inconclusive';
+      readonly detail: string;
+      /** The one run of the search that found it. */
+      readonly replay?: Catcher;
+    };
 
 const timeoutMs = 600_000;
-/** The simulator would go on with its other seeds, for minutes. */
-const failedSeed = /^Violated: .+\nSEED=\d+ /m;
 const children = new Set<ChildProcess>();
 
 const killGroup = ({ pid }: ChildProcess): void => {
@@ -24,10 +29,13 @@ interface ProcessResult {
   readonly output: string;
 }
 
-const runNode = (copy: string, args: readonly string[]): Promise<ProcessResult> =>
+/** @param enough ends the process as soon as its output matches. */
+const runNode = (copy: string, args: readonly string[], enough?: RegExp): Promise<ProcessResult> =>
   new Promise((resolve) => {
     // A process group of its own, so that killing it also kills the test workers.
-    const child = spawn(process.execPath, args, {
+    const child = spawn(process.execPath, ['--max-semi-space-size=128', ...args], {
+      // Otherwise each run would strip the types of every module, and compile it again.
+      env: { ...process.env, NODE_COMPILE_CACHE: join(copy, '.cache', 'compiled') },
       cwd: copy,
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -37,7 +45,7 @@ const runNode = (copy: string, args: readonly string[]): Promise<ProcessResult> 
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (chunk: string) => {
         output += chunk;
-        if (failedSeed.test(output)) child.kill('SIGKILL');
+        if (enough?.test(output)) child.kill('SIGKILL');
       });
     }
     const timer = setTimeout(() => {
@@ -66,21 +74,35 @@ const parseExplorerOutput = ({ output, code }: ProcessResult): CatcherResult => 
   return { outcome: 'caught', detail: `${steps} steps, ${states} states: ${violation}` };
 };
 
-const parseSimulatorOutput = ({ output, code }: ProcessResult): CatcherResult => {
-  if (code === 0) return { outcome: 'passed' };
-  const violation = /^Violated: (.+)$/m.exec(output)?.[1];
+/** The first violation of this property, and the arguments that replay its run. */
+const matchViolation = (property: Property): RegExp =>
+  new RegExp(
+    `^Violations of ${property}:\\nViolated: (.+)\\n[^]*?^(?:SEED=\\d+ npm run sim -- (.+)\\n|Safety: )`,
+    'm',
+  );
+
+export const parseSimulatorOutput = (output: string, property: Property): CatcherResult => {
+  if (new RegExp(`^${property}: passed`, 'im').test(output)) return { outcome: 'passed' };
+  const [, violation, args] = matchViolation(property).exec(output) ?? [];
   if (violation === undefined) return inconclusive(output);
-  const seed = /SEED=(\d+)/.exec(output)?.[1] ?? /"seed":(\d+)/.exec(output)?.[1];
-  return { outcome: 'caught', detail: `seed ${seed ?? '?'}: ${violation}` };
+  const words = args?.match(/'[^']*'|\S+/g)?.map((word) => word.replaceAll("'", ''));
+  return { outcome: 'caught', detail: violation, ...(words && { replay: sim(...words) }) };
 };
 
-export const runCatcher = async (catcher: Catcher, copy: string): Promise<CatcherResult> => {
+export const runCatcher = async (
+  catcher: Catcher,
+  copy: string,
+  property: Property,
+): Promise<CatcherResult> => {
   switch (catcher.kind) {
     case 'explore':
       return parseExplorerOutput(
         await runNode(copy, ['test/safety/model/explore.ts', ...exploreArgs(catcher)]),
       );
-    case 'sim':
-      return parseSimulatorOutput(await runNode(copy, ['test/safety/sim/run.ts', ...catcher.args]));
+    case 'sim': {
+      const args = ['test/safety/sim/run.ts', ...catcher.args];
+      const { output } = await runNode(copy, args, matchViolation(property));
+      return parseSimulatorOutput(output, property);
+    }
   }
 };

@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../adapters/os/clock.ts';
+import type { Property } from '../sim/checks/violations.ts';
 import { applyEdits, formatCommand, plant, type Bug, type Catcher } from './bug.ts';
 import { killChildren, runCatcher, type CatcherResult } from './catch.ts';
 import { newCopy, removeCopies } from './copy.ts';
@@ -8,8 +9,8 @@ import { findSyntaxError } from './syntax.ts';
 
 /**
  * npm run planted -- [--bug NAME]… [--part 1/3] [--list] [--workers N]
- * Plants each bug in a scratch copy. One of its catchers must fail there, and pass without the bug.
- * The last line is one JSON object.
+ * Plants each bug in a scratch copy. One of its catchers must fail there, and the run that failed
+ * must pass without the bug. The last line is one JSON object.
  */
 
 const { values } = parseArgs({
@@ -51,9 +52,13 @@ if (values.list) {
 /** Each catcher's result without any bug. It runs only once. */
 const baselines = new Map<string, Promise<CatcherResult>>();
 
-const getBaseline = (catcher: Catcher, cleanCopy: string): Promise<CatcherResult> => {
-  const key = JSON.stringify(catcher);
-  const baseline = baselines.get(key) ?? runCatcher(catcher, cleanCopy);
+const getBaseline = (
+  catcher: Catcher,
+  cleanCopy: string,
+  property: Property,
+): Promise<CatcherResult> => {
+  const key = JSON.stringify([catcher, property]);
+  const baseline = baselines.get(key) ?? runCatcher(catcher, cleanCopy, property);
   baselines.set(key, baseline);
   return baseline;
 };
@@ -61,7 +66,6 @@ const getBaseline = (catcher: Catcher, cleanCopy: string): Promise<CatcherResult
 /** Returns the first catcher that catches the bug, and prints why each earlier one did not. */
 const findCatcher = async (
   bug: Bug,
-  cleanCopy: string,
   copy: string,
 ): Promise<{ catcher: Catcher; detail: string } | null> => {
   const note = (line: string): void => console.log(`        ${bug.name}: ${line}`);
@@ -70,17 +74,20 @@ const findCatcher = async (
   );
   syntaxErrors.forEach(note);
   if (syntaxErrors.length > 0) return null;
-  for (const catcher of bug.catchers) {
-    const command = formatCommand(catcher);
-    const baseline = await getBaseline(catcher, cleanCopy);
-    if (baseline.outcome !== 'passed') {
-      note(`${command} does not pass without the bug: ${baseline.detail}`);
+  const { violates = 'safety' } = bug;
+  for (const search of bug.catchers) {
+    const revert = plant(bug.edits, copy);
+    const result = await runCatcher(search, copy, violates).finally(revert);
+    if (result.outcome !== 'caught') {
+      note(
+        `${formatCommand(search)}: ${result.outcome === 'passed' ? `passes on ${violates}` : result.detail}`,
+      );
       continue;
     }
-    const revert = plant(bug.edits, copy);
-    const result = await runCatcher(catcher, copy).finally(revert);
-    if (result.outcome === 'caught') return { catcher, detail: result.detail };
-    note(`${command}: ${result.outcome === 'passed' ? 'passes' : result.detail}`);
+    const catcher = result.replay ?? search;
+    const baseline = await getBaseline(catcher, copy, violates);
+    if (baseline.outcome === 'passed') return { catcher, detail: result.detail };
+    note(`${formatCommand(catcher)} does not pass without the bug: ${baseline.detail}`);
   }
   return null;
 };
@@ -90,10 +97,9 @@ const queue = [...chosen];
 const caught: Catcher['kind'][] = [];
 
 const work = async (): Promise<void> => {
-  const cleanCopy = newCopy();
   const copy = newCopy();
   for (let bug = queue.shift(); bug; bug = queue.shift()) {
-    const found = await findCatcher(bug, cleanCopy, copy);
+    const found = await findCatcher(bug, copy);
     if (found) caught.push(found.catcher.kind);
     console.log(
       found

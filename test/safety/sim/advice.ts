@@ -48,7 +48,7 @@ export const requireAdviceWorks = async (
   { scheduler, checker, afterEach, log }: Omit<LivenessRun, 'inspect'>,
   desk: Desk,
 ): Promise<boolean> => {
-  const isOver = (): boolean => checker.violations.length > 0 || isRecovered(desk.inspect());
+  const isOver = (): boolean => checker.isUnsafe || isRecovered(desk.inspect());
   if (isOver() || !hasUsableNode(desk.inspect())) return false;
   const operator = desk.operators.newProcess();
   const work = async (): Promise<never> => {
@@ -60,12 +60,13 @@ export const requireAdviceWorks = async (
       await operator.clock.sleep(pollMs);
     }
   };
-  work().catch((error: unknown) => checker.violate(`a command crashed: ${String(error)}`));
+  work().catch((error: unknown) => checker.violateLiveness(`a command crashed: ${String(error)}`));
   const endMs = scheduler.nowMs + maxAdviceMs;
   for (let atMs = scheduler.nowMs; atMs < endMs && !isOver(); atMs += 1_000) {
-    await scheduler.run(atMs, () => checker.violations.length > 0, afterEach);
+    await scheduler.run(atMs, () => checker.isUnsafe, afterEach);
   }
   operator.kill();
-  if (!isOver()) checker.violate(`the advice is a dead end: ${describeState(desk.inspect())}`);
+  if (!isOver())
+    checker.violateLiveness(`the advice is a dead end: ${describeState(desk.inspect())}`);
   return true;
 };

@@ -5,10 +5,11 @@ import {
   unobservable,
   type ProbeReading,
 } from '../../../chains/interface/probe.ts';
+import { toWatermark } from '../../../chains/cometbft/node/privval/duty.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/node/privval/read.ts';
 import { toAddress } from '../../../chains/cometbft/protocol/identity.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
-import type { Watermark } from '../../../core/safety/watermark.ts';
+import { maxWatermark, type Watermark } from '../../../core/safety/watermark.ts';
 import { consensusState, voterAddresses } from '../../support/chains/cometbft-round.ts';
 import { publicKey } from './enrolment.ts';
 import type { Machine } from './node/machine.ts';
@@ -77,6 +78,8 @@ const addVote = (votes: Votes, height: number, key: string, node: string): void 
 
 export class Chain {
   head = 100;
+  /** The highest duty that a running node has signed with the enrolled key. */
+  lastVote: Watermark | null = null;
   /** All vantages share one fault: none shows the signatures that landed. */
   blindToSignatures = false;
   readonly #options: ChainOptions;
@@ -221,6 +224,7 @@ export class Chain {
   }
 
   onSigned(node: string, duty: Vote | Proposal, key: string): void {
+    if (key === publicKey) this.lastVote = maxWatermark(this.lastVote, toWatermark(duty));
     if (this.#awaited !== null && key === publicKey) this.#onVote(node, duty);
     if (duty.kind === 'vote' && duty.type === voteTypes.precommit) {
       addVote(this.#precommits, Number(duty.height), key, node);

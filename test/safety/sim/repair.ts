@@ -104,12 +104,12 @@ export const repair = async (world: World): Promise<void> => {
   operate(world);
   const progressed = await scheduler.run(
     scheduler.nowMs + maxRepairMs,
-    () => checker.violations.length > 0 || isHealthy(world),
+    () => checker.isUnsafe || isHealthy(world),
     () => world.afterEvent(),
   );
   world.repairing = false;
   if (progressed) return;
-  checker.violate(
+  checker.violateLiveness(
     `no progress: ${maxRepairMs / 60_000} minutes after everything was repaired nobody signs with the lease HELD`,
   );
 };

@@ -16,12 +16,14 @@ import { runMachines } from './machines/run.ts';
 import { machineScenarios } from './machines/scenarios.ts';
 import { addCounts, type CommandCounts } from './operator/operator.ts';
 import { runOperator } from './operator/run.ts';
+import { properties } from './checks/violations.ts';
+import { addVerdict, emptyResults, hasPassed, printResults, printVerdict } from './results.ts';
 import { getScenario } from './scenarios.ts';
 import { swarmOptions } from './faults/swarm.ts';
 
 /**
- * The simulator's command line. It exits with 1 after a violation. The last line of output is a
- * JSON object.
+ * The simulator's command line. It prints one result for safety and one for liveness, and exits
+ * with 1 if either has failed. The last line of output is a JSON object.
  *
  *     npm run sim -- [--seed N [--scenario S] [--fault F]…] [--seeds N] [--from N]
  *                    [--singles] [--pairs] [--ci] [--workers N] [--verbose]
@@ -87,9 +89,9 @@ const printLines = (lines: readonly string[]): void => {
   }
 };
 
-const printFailure = ({ replay, violations, lines }: Failure): void => {
+const printFailure = ({ replay, verdict, lines }: Failure): void => {
   printLines(lines.slice(-maxPrintedLines));
-  for (const violation of violations) console.log(`Violated: ${violation}.`);
+  printVerdict(verdict);
   const seed = /--seed (\d+)/.exec(replay)?.[1] ?? '';
   console.log(`SEED=${seed} npm run sim -- ${replay}`);
 };
@@ -116,7 +118,10 @@ const runOne = async (seed: number): Promise<Outcome> => {
 const replay = async (seed: number): Promise<boolean> => {
   const outcome = await runOne(seed);
   printLines(values.verbose ? outcome.lines : outcome.lines.slice(-maxPrintedLines));
-  for (const violation of outcome.violations) console.log(`Violated: ${violation}.`);
+  printVerdict(outcome.verdict);
+  const results = emptyResults();
+  addVerdict(results, outcome.verdict);
+  printResults(results);
   const { hash, events, virtualMs, ends, liveness, struck } = outcome;
   console.log(
     JSON.stringify({
@@ -130,7 +135,7 @@ const replay = async (seed: number): Promise<boolean> => {
       struck,
     }),
   );
-  return outcome.violations.length === 0;
+  return hasPassed(results);
 };
 
 const runInWorker = (batch: Batch, share: Share): Promise<Tally> =>
@@ -156,6 +161,8 @@ const sum = (tallies: readonly Tally[]): Tally => {
       'virtualMs',
       'signatures',
       'faults',
+      'runs',
+      'violations',
     ] as const) {
       all[key] += tally[key];
     }
@@ -168,21 +175,15 @@ const sum = (tallies: readonly Tally[]): Tally => {
       }
     }
     addCounts(all.commands, tally.commands);
-    all.failures.push(...tally.failures);
+    for (const property of properties) all.failed[property] += tally.failed[property];
   }
   return all;
 };
 
 const buildBatch = (): Batch => {
   const only = values.singles || values.pairs;
-  const seeds =
-    values.seeds === undefined
-      ? values.ci
-        ? ciSeeds
-        : only
-          ? 0
-          : defaultSeeds
-      : Number(values.seeds);
+  const usualSeeds = only ? 0 : defaultSeeds;
+  const seeds = Number(values.seeds ?? (values.ci ? ciSeeds : usualSeeds));
   const common = {
     from: Number(values.from),
     singles: values.singles || values.ci,
@@ -207,18 +208,18 @@ const runMany = async (): Promise<boolean> => {
       : await Promise.all(
           Array.from({ length: workers }, (_, index) => runInWorker(batch, { index, of: workers })),
         );
-  const { failures, seedsMs, virtualMs, ...all } = sum(tallies);
+  const { seedsMs, virtualMs, ...all } = sum(tallies);
   printCommands(all.commands);
+  printResults(all);
   const summary = {
     ...all,
-    violations: failures.length,
     cpuSeconds: Math.round(process.cpuUsage().user / 100_000) / 10,
     seconds: Math.round((nowMs() - startMs) / 100) / 10,
     seedsPerSecond: seedsMs === 0 ? 0 : Math.round((all.seeds / seedsMs) * 10_000) / 10,
     virtualHours: Math.round(virtualMs / 360_000) / 10,
   };
   console.log(JSON.stringify(summary));
-  return failures.length === 0;
+  return hasPassed(all);
 };
 
 const runDriver = async (driver: string, seed: string | undefined): Promise<number> => {

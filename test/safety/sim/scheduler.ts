@@ -91,6 +91,14 @@ export class Scheduler {
     return this.at(this.nowMs + lengthMs, label, fire);
   }
 
+  /** When the last of the waiting events with such a label is due. Those after `untilMs` do not count. */
+  findLastDueMs(label: RegExp, untilMs: number): number {
+    const due = this.#heap.filter(
+      (timer) => timer.fire !== null && timer.atMs <= untilMs && label.test(timer.label),
+    );
+    return Math.max(this.nowMs, ...due.map(({ atMs }) => atMs));
+  }
+
   cancel(timer: Timer): void {
     timer.fire = null;
   }

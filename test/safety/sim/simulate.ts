@@ -1,7 +1,8 @@
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { amber } from '../../support/core.ts';
 import { formatPlannedFault } from './faults/faults.ts';
-import { checkLiveness, type Liveness } from './checks/liveness.ts';
+import { checkLiveness, isRecovered, type Liveness } from './checks/liveness.ts';
+import type { Verdict } from './checks/violations.ts';
 import { inSandbox } from './operator/sandbox.ts';
 import { followAdvice, repair } from './repair.ts';
 import { startRogue } from './faults/rogue.ts';
@@ -10,7 +11,7 @@ import { World, type WorldOptions } from './world.ts';
 
 /**
  * One whole run. Safety is checked throughout. When the faults end, Baton must recover by itself.
- * An operator steps in only if the run is exempt from that.
+ * An operator steps in only if it does not.
  */
 
 export interface PlannedOutage {
@@ -33,6 +34,7 @@ export interface RunOptions extends WorldOptions {
 
 export interface Outcome {
   readonly violations: readonly string[];
+  readonly verdict: Verdict;
   readonly hash: string;
   readonly events: number;
   readonly virtualMs: number;
@@ -76,7 +78,7 @@ export const planOutage = (
   });
 };
 
-/** Baton must recover alone. If the run is exempt, it must recover with an operator's help. */
+/** Baton must recover alone. Where it does not, it must recover with an operator's help. */
 const requireRecovery = async (world: World): Promise<Liveness[]> => {
   const { scheduler, checker } = world;
   watch(world);
@@ -87,9 +89,10 @@ const requireRecovery = async (world: World): Promise<Liveness[]> => {
     afterEach: () => checker.afterEvent(),
     log: (message) => world.log(message),
   });
-  if (checker.violations.length > 0 || results[0]?.result === 'recovered') return results;
+  if (checker.isUnsafe || results[0]?.result === 'recovered') return results;
   const advised = await inSandbox(world.random, (folder) => followAdvice(world, folder));
-  if (advised > 0) return results.map((result) => ({ ...result, wasAdvised: true }));
+  const wasAdvised = advised > 0 && isRecovered(world.inspect());
+  if (wasAdvised) return results.map((result) => ({ ...result, wasAdvised }));
   await repair(world);
   return results;
 };
@@ -109,6 +112,7 @@ export const getOutcome = (world: World, liveness: readonly Liveness[]): Outcome
   scheduler.mix(`${checker.signatures} signatures, version ${world.lease().version}`);
   return {
     violations: checker.violations,
+    verdict: checker.verdict,
     hash: scheduler.hash,
     events: scheduler.events,
     virtualMs: scheduler.nowMs,
@@ -129,14 +133,14 @@ export const simulate = async (options: RunOptions): Promise<Outcome> => {
   const afterEach = (): void => {
     checker.afterEvent();
   };
-  const hasViolation = (): boolean => checker.violations.length > 0;
+  const isUnsafe = (): boolean => checker.isUnsafe;
   if (options.unidentified) for (const machine of world.machines.values()) machine.identity = null;
   if (options.copyOnWrite)
     for (const { disk } of world.machines.values()) disk.isCopyOnWrite = true;
   begin(world);
   // A start without faults, so that the holder signs before anything happens.
   world.faults.enabled = false;
-  await scheduler.run(4_200, hasViolation, afterEach);
+  await scheduler.run(4_200, isUnsafe, afterEach);
   world.faults.enabled = true;
   scenario.begin(world);
   if (options.watched === true) watch(world);
@@ -147,7 +151,7 @@ export const simulate = async (options: RunOptions): Promise<Outcome> => {
     const minMs = world.states.executions.size > 0 ? minSafetyMs : unstartedMs;
     const still = !world.states.running && scheduler.nowMs - startMs > minMs;
     quietSinceMs = still ? (quietSinceMs ?? scheduler.nowMs) : null;
-    return hasViolation() || (quietSinceMs !== null && scheduler.nowMs - quietSinceMs > 2_000);
+    return isUnsafe() || (quietSinceMs !== null && scheduler.nowMs - quietSinceMs > 2_000);
   };
   await scheduler.run(startMs + maxSafetyMs + 2 * world.config.timing.leaseMs, quiet, afterEach);
   world.endFaults();

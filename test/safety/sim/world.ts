@@ -8,6 +8,7 @@ import type { TaskReply } from '../../../local/asl/tokens.ts';
 import type { LocalKms } from '../../../local/aws/kms.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { ApprovalLedger } from './checks/approval-ledger.ts';
+import { Violations } from './checks/violations.ts';
 import { Chain } from './chain.ts';
 import type { CloudTiming } from './cloud/cloud-timing.ts';
 import { observeServices, type OnCall, type Services } from './cloud/clients.ts';
@@ -108,7 +109,8 @@ export class World {
   readonly wire: Wire;
   readonly validators: readonly [SimValidator, ...SimValidator[]];
   /** What the checkers of all validators have found. */
-  readonly violations: string[] = [];
+  readonly verdict = new Violations();
+  readonly violations = this.verdict.all;
   readonly machines: Map<string, Machine>;
   /** One node of each machine, by id. Its power and network are those of all nodes there. */
   readonly hosts = new Map<string, Machine>();
@@ -174,7 +176,7 @@ export class World {
     this.signatures = first.signatures;
     this.table = new Table((write) => {
       this.approvals.onWrite(write);
-      for (const { checker } of this.validators) checker.onWrite(write);
+      for (const entry of this.validators) entry.onWrite(write);
       for (const listener of this.writeListeners) listener(write);
       if (write.pk.startsWith('approval#') && !write.before && write.after) {
         this.operators.onPendingRequest(unmarshall(write.after) as ApprovalRecord);

@@ -8,6 +8,7 @@ const reconciler = 'guard/reconciler.ts';
 export const clientBugs: readonly Bug[] = [
   {
     name: 'loading-client-is-stopped',
+    violates: 'liveness',
     story:
       'The guard offers the key to a loading client, and stops it because it confirms no demotion.',
     edits: [
@@ -27,6 +28,7 @@ export const clientBugs: readonly Bug[] = [
   },
   {
     name: 'demotion-queues-another',
+    violates: 'liveness',
     story:
       'A health check during a demotion finds the key gone, and queues a demotion that undoes the next activation.',
     edits: [

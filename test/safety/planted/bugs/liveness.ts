@@ -8,6 +8,7 @@ export const livenessBugs: readonly Bug[] = [
   {
     name: 'watch-tries-once',
     story: 'Watch never retries a failover that ended before it took a term.',
+    violates: 'liveness',
     edits: [
       edit(
         'core/reconcile/decide.ts',
@@ -20,6 +21,7 @@ export const livenessBugs: readonly Bug[] = [
   {
     name: 'abandoned-term-is-left',
     story: 'Watch leaves a term in FENCING to its execution, although that has ended.',
+    violates: 'liveness',
     edits: [
       edit(
         'core/reconcile/decide.ts',
@@ -32,6 +34,7 @@ export const livenessBugs: readonly Bug[] = [
   {
     name: 'released-term-is-never-settled',
     story: 'Watch is content with a holder that signs, although its lease is still RELEASED.',
+    violates: 'liveness',
     edits: [
       edit('core/reconcile/decide.ts', "lease?.phase === 'RELEASED' ? null :", 'false ? null :'),
     ],
@@ -40,6 +43,7 @@ export const livenessBugs: readonly Bug[] = [
   {
     name: 'rejoin-is-tried-once',
     story: 'A node whose execution ended before Rejoin stays in quarantine for good.',
+    violates: 'liveness',
     edits: [
       edit('functions/failover/rejoin-sweep.ts', '!record || !needsRejoin(record, nowMs)', 'true'),
     ],

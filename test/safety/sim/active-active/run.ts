@@ -1,3 +1,4 @@
+import { addVerdict, emptyResults, hasPassed, printResults, printVerdict } from '../results.ts';
 import { plants } from './bugs.ts';
 import { simulateActiveActive, type ActiveActiveOutcome } from './world.ts';
 
@@ -25,14 +26,14 @@ const getPlant = (name: string | undefined) => {
 };
 
 const printOutcome = (
-  { lines, violations }: ActiveActiveOutcome,
+  { lines, verdict }: ActiveActiveOutcome,
   seed: number,
   flags: string,
 ): void => {
   for (const [index, line] of lines.slice(-80).entries()) {
     console.log(`${String(index + 1).padStart(4)}. ${line}`);
   }
-  for (const violation of violations) console.log(`Violated: ${violation}.`);
+  printVerdict(verdict);
   console.log(`SEED=${seed} npm run sim -- --gate --seed ${seed}${flags}`);
 };
 
@@ -54,6 +55,7 @@ export const runActiveActive = async ({
     faults: 0,
     seedsWithKeyInKms: 0,
   };
+  const results = emptyResults();
   const last = seed ?? from + seeds - 1;
   for (let current = seed ?? from; current <= last; current += 1) {
     const outcome = await simulateActiveActive({
@@ -61,6 +63,7 @@ export const runActiveActive = async ({
       planned: faults,
       ...getPlant(plant),
     });
+    addVerdict(results, outcome.verdict);
     totals.seeds += 1;
     totals.violations += outcome.violations.length;
     totals.events += outcome.events;
@@ -74,8 +77,9 @@ export const runActiveActive = async ({
     if (seed !== undefined || outcome.violations.length > 0)
       printOutcome(outcome, current, replayFlags);
   }
+  printResults(results);
   console.log(
     JSON.stringify({ gate: true, ...totals, seconds: Math.round((nowMs() - startMs) / 100) / 10 }),
   );
-  return totals.violations === 0;
+  return hasPassed(results);
 };

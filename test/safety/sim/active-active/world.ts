@@ -14,6 +14,7 @@ import {
 } from '../../../../core/safety/watermark.ts';
 import { toPrivateKey, toPublicKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
 import { block, vote } from '../../../support/chains/privval.ts';
+import { ViolationReporter, type Verdict } from '../checks/violations.ts';
 import { createClients, type Services } from '../cloud/clients.ts';
 import { familyKinds, Faults, parsePlannedFault } from '../faults/faults.ts';
 import { hostKinds, injectMemberFault, type After } from './faults.ts';
@@ -45,6 +46,7 @@ export interface ActiveActiveOptions {
 }
 export interface ActiveActiveOutcome {
   readonly violations: readonly string[];
+  readonly verdict: Verdict;
   readonly lines: readonly string[];
   readonly struck: readonly string[];
   readonly hash: string;
@@ -85,7 +87,7 @@ class ActiveActiveWorld {
   readonly services: Services;
   readonly members: Member[];
   readonly lines: string[] = [];
-  readonly violations: string[] = [];
+  readonly checker = new ViolationReporter((message) => this.log(message));
   readonly inKms: boolean;
   readonly #plant: Plant;
   /** The signatures that left, in hex, by duty. */
@@ -149,11 +151,6 @@ class ActiveActiveWorld {
   log(message: string): void {
     this.scheduler.mix(message);
     this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${message}`);
-  }
-
-  violate(message: string): void {
-    this.violations.push(message);
-    this.log(`Violated: ${message}.`);
   }
 
   /** The arbiter, as an operator with a working network reaches it. */
@@ -221,12 +218,12 @@ class ActiveActiveWorld {
     const hex = Buffer.from(signature).toString('hex');
     this.log(`${member.options.name} signs ${dutyText}: ${hex.slice(0, 8)}.`);
     if (!verify(null, signBytes(duty, 'hub', timestamp), verifier, signature)) {
-      this.violate(`what left for ${dutyText} is no signature of it`);
+      this.checker.violate(`what left for ${dutyText} is no signature of it`);
     }
     const known = this.#left.get(dutyText) ?? new Set<string>();
     known.add(hex);
     this.#left.set(dutyText, known);
-    if (known.size === 2) this.violate(`two signatures left for ${dutyText}`);
+    if (known.size === 2) this.checker.violate(`two signatures left for ${dutyText}`);
     if (this.#highest === null || compareWatermarks(watermark, this.#highest) > 0)
       this.#highest = watermark;
     if (duty.type === 2) this.#signedHeights.add(Number(duty.height));
@@ -318,7 +315,7 @@ class ActiveActiveWorld {
     );
     for (let height = Number(from); height <= Number(to); height += 1) {
       if (!this.#signedHeights.has(height)) {
-        this.violate(`nobody signed height ${height} while one alone was down`);
+        this.checker.violateLiveness(`nobody signed height ${height} while one alone was down`);
       }
     }
     let closed = false;
@@ -330,12 +327,12 @@ class ActiveActiveWorld {
       () => false,
       () => undefined,
     );
-    if (!closed) this.violate('the arbiter was not closed');
+    if (!closed) this.checker.violateLiveness('the arbiter was not closed');
     const item = unmarshall(this.table.items.get(itemKeys.arbiter(validator)) ?? {}) as {
       watermark: Watermark;
     };
     if (this.#highest !== null && compareWatermarks(this.#highest, item.watermark) > 0) {
-      this.violate(
+      this.checker.violate(
         `${formatDuty(this.#highest)} left, and the closed arbiter says ${formatDuty(item.watermark)}`,
       );
     }
@@ -349,9 +346,10 @@ export const simulateActiveActive = async (
 ): Promise<ActiveActiveOutcome> => {
   const world = new ActiveActiveWorld(options);
   await world.run();
-  const { violations, lines, faults, scheduler, left, inKms } = world;
+  const { checker, lines, faults, scheduler, left, inKms } = world;
   return {
-    violations,
+    violations: checker.violations,
+    verdict: checker.verdict,
     lines,
     struck: faults.struck,
     hash: scheduler.hash,

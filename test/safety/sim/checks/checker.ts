@@ -5,6 +5,7 @@ import { hashJson } from '../../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { endClaim, type Lease } from '../../../../core/safety/lease.ts';
 import { covers, type Watermark } from '../../../../core/safety/watermark.ts';
+import { parseLoweringOrder } from '../../../../chains/cometbft/node/own-vote.ts';
 import {
   voteTypes,
   type Proposal,
@@ -13,6 +14,7 @@ import {
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import type { RunResult } from '../../../../local/asl/interpreter.ts';
 import type { ApprovalLedger } from './approval-ledger.ts';
+import { ViolationReporter, type Violations } from './violations.ts';
 import { Freeze } from '../breaker.ts';
 import type { Machine } from '../node/machine.ts';
 import type { Scheduler } from '../scheduler.ts';
@@ -29,7 +31,7 @@ export interface CheckerOptions {
   readonly endStates: ReadonlySet<string>;
   readonly secrets: readonly string[];
   /** Shared by the checkers of all validators. `prefix` begins each entry of this one. */
-  readonly violations: string[];
+  readonly verdict: Violations;
   readonly prefix: string;
   readonly log: (message: string) => void;
   /** Whether a function kept running past its timeout in this run. */
@@ -45,7 +47,6 @@ export interface CheckerOptions {
   readonly getReport: (node: string) => NodeReport | undefined;
 }
 
-const maxViolations = 5;
 const silenceCheckMs = 1_000;
 /**
  * The maximum time between a function's read of the breaker and its write: its requests, plus a
@@ -53,8 +54,7 @@ const silenceCheckMs = 1_000;
  */
 const maxFrozenMs = { usual: 12_000, zombie: 80_000 };
 
-export class InvariantChecker {
-  readonly violations: string[];
+export class InvariantChecker extends ViolationReporter {
   /** The term of each node's last release. `#signedTerms` has the terms in which it signed. */
   readonly #releasedTerm = new Map<string, number>();
   readonly #signedTerms = new Set<string>();
@@ -85,14 +85,8 @@ export class InvariantChecker {
   #silentSinceMs: number | null = null;
 
   constructor(options: CheckerOptions) {
+    super(options.log, options.verdict, options.prefix);
     this.#options = options;
-    this.violations = options.violations;
-  }
-
-  violate(description: string): void {
-    if (this.violations.length >= maxViolations) return;
-    this.violations.push(`${this.#options.prefix}${description}`);
-    this.#options.log(`VIOLATION: ${description}`);
   }
 
   /** Checks that no two gates are open, and that a node that is proven fenced cannot sign. */
@@ -145,7 +139,9 @@ export class InvariantChecker {
     ) {
       return;
     }
-    this.violate(`${machine.name} holds the term and signs nothing, and its guard tells nobody`);
+    this.violateLiveness(
+      `${machine.name} holds the term and signs nothing, and its guard tells nobody`,
+    );
   }
 
   onSigned(node: Machine, duty: Vote | Proposal, signature: string): void {
@@ -227,7 +223,9 @@ export class InvariantChecker {
     if (after.term < before.term || (after.term > before.term + 1 && !this.#options.isRestored())) {
       this.violate(`the term went from ${before.term} to ${after.term}`);
     }
-    if (before.watermark && (!after.watermark || !covers(after.watermark, before.watermark))) {
+    const hasFallen =
+      before.watermark && (!after.watermark || !covers(after.watermark, before.watermark));
+    if (hasFallen && !this.#acceptLowering(before, after)) {
       this.violate('the watermark of the lease fell');
     }
     if (after.phase === 'FENCING' && after.term > before.term) this.#onTaken(before, after);
@@ -241,6 +239,18 @@ export class InvariantChecker {
     if (after.holder !== before.holder && after.phase !== 'RELEASED') {
       this.violate(`the holder changed in ${after.phase}`);
     }
+  }
+
+  /** After an approved `baton lower-floor`, the holder's own watermark may fall just as far. */
+  #acceptLowering(before: Lease, after: Lease): boolean {
+    const { approvals, config } = this.#options;
+    const handover = Buffer.from(after.sealed?.handover ?? '', 'base64');
+    const to = parseLoweringOrder(handover, after.term)?.lowerFloor.to;
+    if (!to || !isDeepStrictEqual(to, after.watermark) || after.holder !== before.holder)
+      return false;
+    if (!approvals.findApproval(before, after, hashJson(config()))) return false;
+    this.#watermarks.set(this.#getName(after.holder), to);
+    return true;
   }
 
   #getName(id: string): string {
@@ -385,7 +395,7 @@ export class InvariantChecker {
     this.#options.log(`Execution ${execution.name} ends: ${result.error}.`);
     if (result.status === 'ABORTED') return;
     if (!this.#options.endStates.has(result.error)) {
-      this.violate(
+      this.violateLiveness(
         `${execution.name} ended in ${result.error}, which is no named end: ${result.cause.slice(0, 300)}`,
       );
     }

@@ -7,7 +7,6 @@ import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../../../core/safety/evidence.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
-import { covers } from '../../../../core/safety/watermark.ts';
 import type { Chain } from '../chain.ts';
 import { readWriterId } from '../cloud/documents.ts';
 import type { SimEc2 } from '../cloud/ec2.ts';
@@ -18,6 +17,7 @@ import type { Machine } from '../node/machine.ts';
 import { countArrivals, countFreePlaces } from '../machines/checker.ts';
 import type { Execution } from '../cloud/step-functions.ts';
 import type { Table } from '../cloud/table.ts';
+import type { ReleaseLog } from './halts.ts';
 
 /**
  * The only states in which Baton may wait for an operator. They follow from the simulated machines
@@ -39,6 +39,7 @@ export interface Deployment {
   readonly lambda: Lambda;
   readonly topic: SimTopic;
   readonly chain: Chain;
+  readonly releases: ReleaseLog;
   readonly publicKey: string;
   /** When its key last signed. */
   readonly lastSignedMs: number;
@@ -89,14 +90,15 @@ const isLimitReached = (deployment: Deployment): boolean => {
 };
 
 /**
- * The chain waits for another key, or for a duty at or below the starting watermark, which only two
- * operators may lower.
+ * The chain waits for another key, or for a vote that may have been signed already. Only two
+ * operators may lower the starting watermark below that.
  */
-const isChainHalted = ({ chain: { awaitedDuty }, publicKey, lease }: Deployment): boolean => {
-  if (awaitedDuty === null) return false;
-  if (publicKey !== enrolledKey) return true;
-  return lease.watermark !== undefined && covers(lease.watermark, awaitedDuty);
-};
+const isChainHalted = ({ chain: { awaitedDuty }, publicKey, releases }: Deployment): boolean =>
+  awaitedDuty !== null &&
+  (publicKey !== enrolledKey || releases.findHalt(awaitedDuty) === 'unavoidable');
+
+export const isHaltNeedless = ({ chain, publicKey, releases }: Deployment): boolean =>
+  publicKey === enrolledKey && releases.findHalt(chain.awaitedDuty) === 'needless';
 
 const isRunning = ({ up, power }: Machine): boolean => up && power === 'running';
 
@@ -201,5 +203,31 @@ const rules = {
 export type Exemption = keyof typeof rules;
 
 /** Returns why this validator may wait for an operator, or null if Baton must recover it. */
-export const findExemption = (deployment: Deployment): Exemption | null =>
-  (Object.keys(rules) as Exemption[]).find((name) => rules[name](deployment)) ?? null;
+export const findExemption = (
+  deployment: Deployment,
+  forfeited: readonly Exemption[] = [],
+): Exemption | null => {
+  if (isHaltNeedless(deployment)) return null;
+  const names = Object.keys(rules) as Exemption[];
+  return names.find((name) => !forfeited.includes(name) && rules[name](deployment)) ?? null;
+};
+
+/** Changes whenever Baton moves the key, stops a machine or opens the breaker. */
+const describeActions = (deployment: Deployment): string => {
+  const { lease, machines, ec2 } = deployment;
+  const stopped = [...machines.values()].map((machine) => ec2.isStoppedOnRequest(machine));
+  return [lease.version, ...stopped, isBreakerOpen(deployment)].join();
+};
+
+/**
+ * Once Baton could recover a validator and no fault is at work, a dead end that follows its own
+ * actions is no excuse. It may still have to estimate the last vote of a holder that had failed.
+ * @returns a function that lists the exemptions that Baton has forfeited since this state.
+ */
+export const holdResponsible = (recoverable: Deployment): ((now: Deployment) => Exemption[]) => {
+  const actions = describeActions(recoverable);
+  const holder = recoverable.machines.get(recoverable.lease.holder);
+  const forfeited: Exemption[] = ['breakerOpen', 'limitReached', 'noHealthyNode', 'noProof'];
+  if (holder?.nodeUp && holder.canSign()) forfeited.push('chainHalted');
+  return (now) => (describeActions(now) === actions ? [] : forfeited);
+};

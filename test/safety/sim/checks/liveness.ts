@@ -1,6 +1,13 @@
-import { findExemption, type Deployment, type Exemption } from './exemptions.ts';
+import {
+  findExemption,
+  holdResponsible,
+  isHaltNeedless,
+  type Deployment,
+  type Exemption,
+} from './exemptions.ts';
 import { isOperatorCalled } from './paging.ts';
 import type { Scheduler } from '../scheduler.ts';
+import type { ViolationReporter } from './violations.ts';
 
 /**
  * The liveness check. Once the faults have ended, Baton is on its own: its schedules run and
@@ -14,7 +21,7 @@ export type Liveness =
 
 export interface LivenessRun {
   readonly scheduler: Scheduler;
-  readonly checker: { readonly violations: readonly string[]; violate(message: string): void };
+  readonly checker: ViolationReporter;
   /** The current state of each validator. */
   readonly inspect: () => readonly Deployment[];
   /** Checks safety after each event. */
@@ -24,12 +31,11 @@ export interface LivenessRun {
 
 const maxRecoveryMs = 600_000;
 const pollMs = 1_000;
-/**
- * Delayed requests, commands and paused functions still arrive for this long. An exemption that
- * begins later is Baton's own doing, and does not count.
- */
-const lateEffectsMs = 60_000;
-/** Longer than any process stays down or paused by itself. */
+/** The labels of events that may still do harm: delayed requests, commands, orders and functions. */
+const lateFaults = /^(fault|survey|provider|install|operator|ssm queue)$|, (late|once more)$/;
+/** The label of events with which a machine or its client comes back by itself. */
+const machineEvents = / machine$/;
+/** A move passes through states that look exempt, so the check goes on for this long. */
 const minExemptMs = 30_000;
 const surveyMs = 60_000;
 /** A problem pages at the third survey that finds it, at the latest. */
@@ -61,54 +67,82 @@ export const describeState = ({ config, lease, machines, executions }: Deploymen
 };
 
 /** Returns a function that is polled with one validator's state until it returns a result. */
-const followValidator = (): ((deployment: Deployment, elapsedMs: number) => Liveness | null) => {
+const followValidator = (
+  scheduler: Scheduler,
+): ((deployment: Deployment, elapsedMs: number) => Liveness | null) => {
+  const untilMs = scheduler.nowMs + maxRecoveryMs;
+  const lastFaultMs = scheduler.findLastDueMs(lateFaults, untilMs);
+  const lastReturnMs = scheduler.findLastDueMs(machineEvents, untilMs);
+  /** An execution that began before the last fault may act on what it saw then. */
+  const isCalm = ({ executions }: Deployment): boolean =>
+    scheduler.nowMs >= lastFaultMs &&
+    !executions.some((execution) => isBusy(execution) && execution.startMs <= lastFaultMs);
+  let listForfeited: ReturnType<typeof holdResponsible> | undefined;
   let exemptSinceMs: number | null = null;
   return (deployment, elapsedMs) => {
     if (isRecovered(deployment)) return { result: 'recovered', afterMs: elapsedMs };
     if (elapsedMs >= maxRecoveryMs) return { result: 'stuck' };
-    if (exemptSinceMs === null && elapsedMs > lateEffectsMs) return null;
-    const exemption = findExemption(deployment);
-    exemptSinceMs = exemption === null ? null : (exemptSinceMs ?? elapsedMs);
-    const isLasting = exemptSinceMs !== null && elapsedMs - exemptSinceMs >= minExemptMs;
-    return exemption !== null && isLasting ? { result: exemption } : null;
+    const exemption = findExemption(deployment, listForfeited?.(deployment));
+    if (exemption === null) {
+      if (isCalm(deployment)) listForfeited ??= holdResponsible(deployment);
+      exemptSinceMs = null;
+      return null;
+    }
+    // This state arose before Baton acted, so what it tries from here on forfeits nothing.
+    listForfeited = undefined;
+    exemptSinceMs ??= elapsedMs;
+    const isLasting = scheduler.nowMs >= lastReturnMs && elapsedMs - exemptSinceMs >= minExemptMs;
+    return isLasting ? { result: exemption } : null;
   };
+};
+
+const explainStuck = (deployment: Deployment): string => {
+  const { id } = deployment.config;
+  if (isHaltNeedless(deployment)) {
+    return `needless halt: Baton knew the last vote of ${id}, and its starting watermark blocks the next`;
+  }
+  const forfeited = findExemption(deployment);
+  const cause = forfeited === null ? '' : `, in a state that Baton brought about (${forfeited})`;
+  return `no recovery: ${maxRecoveryMs / 60_000} minutes after the faults ended, ${id} still needs an operator${cause}`;
 };
 
 /** The survey is costly, so it runs only while a page is missing. */
 const requirePages = async (run: LivenessRun, exempt: ReadonlySet<string>): Promise<void> => {
   const { scheduler, checker } = run;
   const startMs = scheduler.nowMs;
-  const hasViolation = (): boolean => checker.violations.length > 0;
+  const isUnsafe = (): boolean => checker.isUnsafe;
   const isUnreported = (deployment: Deployment): boolean =>
     exempt.has(deployment.name) && !isRecovered(deployment) && !isOperatorCalled(deployment);
-  for (let elapsedMs = 0; !hasViolation(); elapsedMs += pollMs) {
+  for (let elapsedMs = 0; !isUnsafe(); elapsedMs += pollMs) {
     const unreported = run.inspect().filter(isUnreported);
     const [first] = unreported;
     if (first === undefined) return;
     if (elapsedMs >= maxPageMs) {
-      checker.violate(
+      checker.violateLiveness(
         `no page: ${first.config.id} needs an operator (${findExemption(first)}), and nobody was called. ${describeState(first)}`,
       );
-    } else if (elapsedMs % surveyMs === 0) {
+      return;
+    }
+    if (elapsedMs % surveyMs === 0) {
       for (const lambda of new Set(unreported.map((deployment) => deployment.lambda))) {
         void lambda.invoke('Survey', {}, undefined);
       }
     }
-    await scheduler.run(startMs + elapsedMs + pollMs, hasViolation, run.afterEach);
+    await scheduler.run(startMs + elapsedMs + pollMs, isUnsafe, run.afterEach);
   }
 };
 
-/** Returns one result for each validator, or fewer if a violation ends the run first. */
+/** Returns one result for each validator, or fewer if a violation of safety ends the run first. */
 export const checkLiveness = async (run: LivenessRun): Promise<Liveness[]> => {
   const { scheduler, checker } = run;
   const startMs = scheduler.nowMs;
-  const hasViolation = (): boolean => checker.violations.length > 0;
-  const open = new Map(run.inspect().map(({ name }) => [name, followValidator()]));
+  const isUnsafe = (): boolean => checker.isUnsafe;
+  const open = new Map(run.inspect().map(({ name }) => [name, followValidator(scheduler)]));
   const results: Liveness[] = [];
   const exempt = new Set<string>();
   for (let elapsedMs = 0; open.size > 0; elapsedMs += pollMs) {
-    await scheduler.run(startMs + elapsedMs, hasViolation, run.afterEach);
-    if (hasViolation()) break;
+    await scheduler.run(startMs + elapsedMs, isUnsafe, run.afterEach);
+    if (isUnsafe()) break;
     const deployments = run.inspect();
     for (const [name, follow] of open) {
       const deployment = deployments.find((candidate) => candidate.name === name);
@@ -120,9 +154,7 @@ export const checkLiveness = async (run: LivenessRun): Promise<Liveness[]> => {
       results.push(liveness);
       run.log(`Liveness of ${name}: ${liveness.result}.`);
       if (liveness.result === 'stuck') {
-        checker.violate(
-          `no recovery: ${maxRecoveryMs / 60_000} minutes after the faults ended, ${deployment.config.id} still needs an operator. ${describeState(deployment)}`,
-        );
+        checker.violateLiveness(`${explainStuck(deployment)}. ${describeState(deployment)}`);
       } else if (liveness.result !== 'recovered') exempt.add(name);
     }
   }

@@ -325,7 +325,7 @@ export class Lambda {
     if (fault === 'zombie') {
       scheduler.after(startMs + random.between(0, random.chance(0.5) ? 200 : 3_000), name, () => {
         proc.pause();
-        scheduler.after(random.between(2_000, 45_000), name, () => {
+        scheduler.after(random.between(2_000, 45_000), `${name}, late`, () => {
           proc.resume();
         });
       });

@@ -112,7 +112,7 @@ export class Wire {
         });
       };
       const happen = (afterMs: number, responds: boolean, backMs = hop()): void => {
-        this.#later(afterMs, site, () => {
+        this.#later(afterMs, responds ? site : `${site}, late`, () => {
           this.transitMs = afterMs;
           this.#serve(request.effect, fault === 'stale' ? staleMs : 0, (result) => {
             if (!responds) return;

@@ -53,7 +53,7 @@ export class SimTopic {
       !isIncident &&
       !this.published.some(({ subject }) => subject === `Baton: ${error} ${id}`)
     ) {
-      checker.violate(`it ended in ${error}, and nobody was called`);
+      checker.violateLiveness(`it ended in ${error}, and nobody was called`);
     }
   }
 }

@@ -1,10 +1,17 @@
-import { endWithPeriod } from '../../../../core/format.ts';
+import {
+  addVerdict,
+  emptyResults,
+  hasPassed,
+  printResults,
+  printVerdict,
+  type Results,
+} from '../results.ts';
 import { listEvents } from './events.ts';
 import { faults } from './faults.ts';
 import { models, selectDrivers, type DriverName } from './models.ts';
 import { bringOldFilesBack, planOldFiles } from './old-files/rule.ts';
 import { drawPlan, listSetups, planEvent, type Plan } from './plan.ts';
-import { simulateDriver } from './simulate.ts';
+import { simulateDriver, toVerdict } from './simulate.ts';
 import { listKeyEvents } from './key-events.ts';
 
 /** `npm run sim -- --driver NAME`. */
@@ -48,8 +55,12 @@ const count = (counts: Counts, names: Iterable<string>): void => {
   for (const name of names) counts[name] = (counts[name] ?? 0) + 1;
 };
 
-/** Prints one JSON line. Resolves with whether every run passed. */
-const runSeeds = async (driver: DriverName, options: DriverRunOptions): Promise<boolean> => {
+/** Adds each run to `results`, and resolves with the driver's statistics. */
+const runSeeds = async (
+  driver: DriverName,
+  options: DriverRunOptions,
+  results: Results,
+): Promise<object> => {
   const { from, seeds, event, setup, hasOldFiles, printLog } = options;
   const flags = `${event ? ` --event ${event}` : ''}${setup ? ` --setup ${setup}` : ''}${hasOldFiles ? ' --old-files' : ''}`;
   const run = hasOldFiles ? bringOldFilesBack : undefined;
@@ -68,16 +79,16 @@ const runSeeds = async (driver: DriverName, options: DriverRunOptions): Promise<
     total.starts += outcome.starts;
     total.missedSeconds += Math.round(outcome.missedMs / 1_000);
     total.virtualSeconds += Math.round(outcome.virtualMs / 1_000);
+    const verdict = toVerdict(findings);
+    addVerdict(results, verdict);
     if (findings.length === 0) continue;
     total.violations += 1;
     count(counts.runsWith, new Set(findings.map(({ code }) => code)));
-    for (const { code, detail } of findings)
-      console.log(`Violated: ${code}: ${endWithPeriod(detail)}`);
+    printVerdict(verdict);
     console.log(`SEED=${seed} npm run sim -- --driver ${driver} --seed ${seed}${flags}`);
   }
   const cpuSeconds = Math.round(process.cpuUsage(cpu).user / 100_000) / 10;
-  console.log(JSON.stringify({ driver, seeds, ...total, ...counts, cpuSeconds }));
-  return total.violations === 0;
+  return { driver, seeds, ...total, ...counts, cpuSeconds };
 };
 
 /** Resolves with the exit code. */
@@ -93,7 +104,10 @@ export const runDrivers = async (options: DriverRunOptions): Promise<number> => 
     console.error((error as Error).message);
     return 2;
   }
-  let hasPassed = true;
-  for (const name of names) hasPassed = (await runSeeds(name, options)) && hasPassed;
-  return hasPassed ? 0 : 1;
+  const results = emptyResults();
+  const summaries: object[] = [];
+  for (const name of names) summaries.push(await runSeeds(name, options, results));
+  printResults(results);
+  for (const summary of summaries) console.log(JSON.stringify(summary));
+  return hasPassed(results) ? 0 : 1;
 };

@@ -1,6 +1,9 @@
+import { AssertionError } from 'node:assert';
 import { setImmediate } from 'node:timers/promises';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { getNodeCode } from '../../../../chains/registries/nodes.ts';
+import { BatonError } from '../../../../core/errors.ts';
+import type { Verdict } from '../checks/violations.ts';
 import { listAttempts } from '../on-call.ts';
 import { Prng } from '../prng.ts';
 import { advance } from '../unattended.ts';
@@ -17,6 +20,7 @@ export interface Finding {
   readonly code:
     | 'SignedTwice'
     | 'Unsafe'
+    | 'NotLive'
     | 'TooManyStarts'
     | Problem['code']
     | 'NotPaged'
@@ -26,6 +30,18 @@ export interface Finding {
     | 'DeadEnd';
   readonly detail: string;
 }
+
+const unsafeCodes: readonly Finding['code'][] = ['SignedTwice', 'Unsafe', 'KeyLost'];
+
+export const isUnsafe = ({ code }: Finding): boolean => unsafeCodes.includes(code);
+
+export const toVerdict = (findings: readonly Finding[]): Verdict => {
+  const format = ({ code, detail }: Finding): string => `${code}: ${detail}`;
+  return {
+    safety: findings.filter(isUnsafe).map(format),
+    liveness: findings.filter((finding) => !isUnsafe(finding)).map(format),
+  };
+};
 
 export interface DriverOutcome {
   readonly findings: readonly Finding[];
@@ -45,14 +61,9 @@ const calmMs = 20_000;
 /** A page counts once it has outlasted a survey, which might resolve it. */
 const pagedMs = 70_000;
 const giveUpMs = 20 * 60_000;
-/** A run that has started a client this often is in a loop, and ends early. */
-const loopStarts = 50;
 const stepMs = 1_000;
 /** A new term may restart the old holder's client to remove its key, and again after a fence. */
 const startsPerTerm = 2;
-
-const isInLoop = ({ machines, extraStarts }: Deployment): boolean =>
-  machines.some(({ process }) => process.starts >= loopStarts + extraStarts);
 
 /** Waits until all has been well for a while. Resolves with false if that does not happen. */
 export const settle = async (deployment: Deployment): Promise<boolean> => {
@@ -63,7 +74,7 @@ export const settle = async (deployment: Deployment): Promise<boolean> => {
   let unexcusedMs = fromMs;
   while (since(troubledMs) < calmMs) {
     await advance(world, stepMs);
-    if (isInLoop(deployment) || world.violations.length > 0) return false;
+    if (world.checker.isUnsafe) return false;
     const isWell = deployment.findProblem() === null;
     if (!isWell || world.states.running) troubledMs = deployment.nowMs;
     if (isWell || !findExemption(deployment) || !hasAlerted(deployment)) {
@@ -74,14 +85,34 @@ export const settle = async (deployment: Deployment): Promise<boolean> => {
   return true;
 };
 
-const runSteps = async (deployment: Deployment, { steps, pace }: Plan): Promise<void> => {
+/** What Baton should have repaired, or at least reported. */
+const findUnexcused = (deployment: Deployment): Finding | null => {
+  const problem = deployment.findProblem();
+  // A violation of safety ends the run before anything could recover.
+  if (problem === null || deployment.world.checker.isUnsafe) return null;
+  const exemption = findExemption(deployment);
+  if (exemption === null) return problem;
+  if (hasAlerted(deployment)) return null;
+  return { code: 'NotPaged', detail: `${exemption}: ${problem.detail}` };
+};
+
+/** @returns the first failure to recover. The later steps still run, because they may be unsafe. */
+const runSteps = async (deployment: Deployment, { steps, pace }: Plan): Promise<Finding | null> => {
   const { world, machines } = deployment;
+  let failure: Finding | null = null;
+  /** @returns false if the run is over, because it is unsafe or rightly waits for an operator. */
+  const recover = async (): Promise<boolean> => {
+    if (await settle(deployment)) return true;
+    const unexcused = findUnexcused(deployment);
+    failure ??= unexcused;
+    return unexcused !== null;
+  };
   if (steps[0]?.event === firstStart) {
     for (const { process } of machines) process.pace = pace;
     deployment.boot();
   } else {
     deployment.boot();
-    if (!(await settle(deployment))) return;
+    if (!(await recover())) return failure;
     await advance(world, world.random.between(0, 12_000));
     for (const { process } of machines) Object.assign(process, { pace, starts: 0 });
     deployment.missedMs = 0;
@@ -91,20 +122,21 @@ const runSteps = async (deployment: Deployment, { steps, pace }: Plan): Promise<
     deployment.startSurvey();
   for (const [index, { event, target, afterMs }] of steps.entries()) {
     if (afterMs !== null) await advance(world, afterMs);
-    else if (index > 0 && !(await settle(deployment))) return;
+    else if (index > 0 && !(await recover())) return failure;
     const machine = deployment[target];
     if (!machine?.up) continue;
     world.log(`EVENT ${event.id} on ${machine.name}.`);
     event.begin(machine, deployment);
   }
-  await settle(deployment);
+  await recover();
+  return failure;
 };
 
-export const listUnsafe = ({ world, network }: Deployment): Finding[] => {
-  const findings = [...new Set(world.violations)].map((detail): Finding => ({
-    code: 'Unsafe',
-    detail,
-  }));
+export const listViolations = ({ world, network }: Deployment): Finding[] => {
+  const findings = [
+    ...world.verdict.safety.map((detail): Finding => ({ code: 'Unsafe', detail })),
+    ...world.verdict.liveness.map((detail): Finding => ({ code: 'NotLive', detail })),
+  ];
   const conflicts = network.countConflicts();
   if (conflicts > 0) findings.push({ code: 'SignedTwice', detail: `conflicts: ${conflicts}` });
   return findings;
@@ -112,7 +144,7 @@ export const listUnsafe = ({ world, network }: Deployment): Finding[] => {
 
 const listFindings = (deployment: Deployment, { steps }: Plan): Finding[] => {
   const { world, machines } = deployment;
-  const findings = listUnsafe(deployment);
+  const findings = listViolations(deployment);
   const maxStarts =
     steps.length + deployment.extraStarts + startsPerTerm * (world.lease().term - 1);
   for (const { name, process } of machines) {
@@ -127,13 +159,7 @@ const listFindings = (deployment: Deployment, { steps }: Plan): Finding[] => {
   ) {
     findings.push({ code: 'NotMoved', detail: 'a planned move failed without a fault' });
   }
-  const problem = deployment.findProblem();
-  // A violation ends the run before anything could recover.
-  if (problem === null || world.violations.length > 0) return findings;
-  const exemption = findExemption(deployment);
-  if (exemption === null) return [...findings, problem];
-  if (hasAlerted(deployment)) return findings;
-  return [...findings, { code: 'NotPaged', detail: `${exemption}: ${problem.detail}` }];
+  return findings;
 };
 
 /** The machines have not booted yet. */
@@ -156,8 +182,8 @@ export const withDeployment = async <T>(
 };
 
 const followPlan = async (deployment: Deployment): Promise<Finding[]> => {
-  await runSteps(deployment, deployment.plan);
-  return listFindings(deployment, deployment.plan);
+  const failure = await runSteps(deployment, deployment.plan);
+  return [...listFindings(deployment, deployment.plan), ...(failure ? [failure] : [])];
 };
 
 export const simulateDriver = (plan: Plan, run = followPlan): Promise<DriverOutcome> =>
@@ -169,7 +195,11 @@ export const simulateDriver = (plan: Plan, run = followPlan): Promise<DriverOutc
       const { phase, term, evidence } = world.lease();
       if (phase === 'FENCED' && evidence) proofs.set(term, evidence.kind);
     });
-    const findings = await run(deployment);
+    const findings = await run(deployment).catch((error: unknown): Finding[] => {
+      // An operator's command that never succeeds throws. Any other error is the simulator's own.
+      if (!(error instanceof BatonError || error instanceof AssertionError)) throw error;
+      return [...listViolations(deployment), { code: 'DeadEnd', detail: error.message }];
+    });
     const ends = listAttempts(world).map(
       ({ execution, end }) => `${execution}: ${end?.what ?? 'no end recorded'}`,
     );

@@ -58,7 +58,7 @@ export const startCommand = (
       },
       (error: unknown) => {
         if (error instanceof BatonError) print(`${error.code}: ${error.message}`);
-        else world.checker.violate(`${text} crashed: ${String(error)}`);
+        else world.checker.violateLiveness(`${text} crashed: ${String(error)}`);
       },
     )
     .finally(() => {

@@ -90,8 +90,8 @@ const awaitOrders = async (stage: Stage, servers: readonly RentedServer[]): Prom
     await stage.wait(5_000);
   }
   const stranded = findStranded();
-  if (!stranded || world.violations.length > 0) return;
-  world.checker.violate(
+  if (!stranded || world.checker.isUnsafe) return;
+  world.checker.violateLiveness(
     `${stranded.config.id} stays down, although its provider obeys every order. ${describeState(stranded)}`,
   );
 };

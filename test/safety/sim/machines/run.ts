@@ -84,7 +84,7 @@ const simulate = async (
   world.log(`Scenario ${scenario.name}, with ${validators} validators.`);
   await scenario.run(stage);
   // The last drain has moved validators since the faults ended.
-  if (world.violations.length === 0) await stage.recover();
+  if (!world.checker.isUnsafe) await stage.recover();
   return getOutcome(world, stage.liveness);
 };
 

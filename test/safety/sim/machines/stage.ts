@@ -52,9 +52,9 @@ export class Stage {
     return this.world.machine(getMachineId(name));
   }
 
-  /** Lets time pass. After a violation none does. */
+  /** Lets time pass. After a violation of safety none does. */
   wait(lengthMs: number, isOver: () => boolean = () => false): Promise<void> {
-    return advance(this.world, lengthMs, () => this.world.violations.length > 0 || isOver());
+    return advance(this.world, lengthMs, () => this.world.checker.isUnsafe || isOver());
   }
 
   async finish(command: Command): Promise<Command> {
@@ -64,8 +64,8 @@ export class Stage {
   }
 
   expect(what: string, actual: number | boolean, expected: number | boolean): void {
-    if (actual === expected || this.world.violations.length > 0) return;
-    this.world.checker.violate(`${what}: expected ${expected}, found ${actual}`);
+    if (actual === expected || this.world.checker.isUnsafe) return;
+    this.world.checker.violateLiveness(`${what}: expected ${expected}, found ${actual}`);
   }
 
   expectIfCalm(...args: Parameters<Stage['expect']>): void {
@@ -111,13 +111,12 @@ export class Stage {
     injectHostFault(this.machine(name), fault, this.random.between(5_000, 60_000));
   }
 
-  /** Ends the faults. Every validator must sign again: by itself, or after a repair if exempt. */
+  /** Ends the faults. Every validator must sign again: by itself, or else after a repair. */
   async recover(): Promise<void> {
     const { world } = this;
     const results = await requireFleetRecovery(world);
     this.liveness.push(...results);
-    if (world.violations.length > 0 || results.every(({ result }) => result === 'recovered'))
-      return;
+    if (world.checker.isUnsafe || results.every(({ result }) => result === 'recovered')) return;
     await followAdvice(world, this.#folder);
     await repair(world);
   }
@@ -125,13 +124,11 @@ export class Stage {
   /** After the faults, running the command again must empty the machine. */
   async drainAgain(name: string): Promise<void> {
     const machine = this.machine(name);
-    for (let run = 0; run < maxDrains && this.world.violations.length === 0; run += 1) {
+    for (let run = 0; run < maxDrains && !this.world.checker.isUnsafe; run += 1) {
       if ((await this.finish(startDrain(this.world, [name]))).isSafeToReboot) {
-        this.expect(
-          `the record of ${name} is safe`,
-          isDeclaredSafe(this.world.table, machine.id),
-          true,
-        );
+        if (!isDeclaredSafe(this.world.table, machine.id)) {
+          this.world.checker.violate(`${name} is said to be safe to reboot, and its record is not`);
+        }
         return;
       }
       await this.repairMachines();

@@ -4,6 +4,8 @@ import { addCounts, type CommandCounts } from '../operator/operator.ts';
 import { runOperator } from '../operator/run.ts';
 import { planFaultPairs, planSingleFaults } from '../faults/fault-plans.ts';
 import { swarmOptions } from '../faults/swarm.ts';
+import type { Verdict } from '../checks/violations.ts';
+import { addVerdict, emptyResults, type Results } from '../results.ts';
 import type { WorldOptions } from '../world.ts';
 
 /** A batch of runs, divided between workers by index. */
@@ -21,11 +23,11 @@ export interface Batch {
 
 export interface Failure {
   readonly replay: string;
-  readonly violations: readonly string[];
+  readonly verdict: Verdict;
   readonly lines: readonly string[];
 }
 
-export interface Tally {
+export interface Tally extends Results {
   seeds: number;
   operatorSeeds: number;
   machineSeeds: number;
@@ -44,7 +46,8 @@ export interface Tally {
   readonly liveness: Record<string, number>;
   maxRecoveryMs: number;
   readonly commands: CommandCounts;
-  readonly failures: Failure[];
+  /** How many runs violated either property. */
+  violations: number;
   seedsMs: number;
 }
 
@@ -64,11 +67,13 @@ export const emptyTally = (): Tally => ({
   liveness: {},
   maxRecoveryMs: 0,
   commands: {},
-  failures: [],
+  violations: 0,
+  ...emptyResults(),
   seedsMs: 0,
 });
 
-const maxFailures = 10;
+/** Failures of liveness never end a search. */
+const maxUnsafeRuns = 10;
 
 export type OnFailure = (failure: Failure) => void;
 
@@ -86,10 +91,10 @@ const add = (tally: Tally, outcome: Outcome, replay: string, onFailure: OnFailur
       tally.maxRecoveryMs = Math.max(tally.maxRecoveryMs, check.afterMs);
     }
   }
+  addVerdict(tally, outcome.verdict);
   if (outcome.violations.length === 0) return;
-  const failure = { replay, violations: outcome.violations, lines: outcome.lines };
-  tally.failures.push(failure);
-  onFailure(failure);
+  tally.violations += 1;
+  onFailure({ replay, verdict: outcome.verdict, lines: outcome.lines });
 };
 
 /** Which part of a batch a worker runs. */
@@ -113,7 +118,7 @@ const runAll = async (
   let ran = 0;
   for (
     let index = share.index;
-    index < jobs.length && tally.failures.length < maxFailures;
+    index < jobs.length && tally.failed.safety < maxUnsafeRuns;
     index += share.of
   ) {
     const job = jobs[index];
@@ -131,6 +136,7 @@ export const runBatch = async (
   share: Share,
   nowMs: () => number,
   onFailure: OnFailure,
+  simulateSeed = simulate,
 ): Promise<Tally> => {
   const tally = emptyTally();
   if (batch.singles) {
@@ -148,7 +154,7 @@ export const runBatch = async (
     let ran = 0;
     for (
       let seed = batch.from + share.index;
-      seed < batch.from + count && tally.failures.length < maxFailures;
+      seed < batch.from + count && tally.failed.safety < maxUnsafeRuns;
       seed += share.of
     ) {
       await run(seed);
@@ -158,7 +164,7 @@ export const runBatch = async (
     return ran;
   };
   tally.seeds = await runSeeds(batch.seeds, async (seed) => {
-    add(tally, await simulate(swarmOptions(seed)), `--seed ${seed}`, onFailure);
+    add(tally, await simulateSeed(swarmOptions(seed)), `--seed ${seed}`, onFailure);
   });
   tally.seedsMs = nowMs() - startMs;
   tally.operatorSeeds = await runSeeds(batch.operatorSeeds, async (seed) => {

@@ -5,6 +5,8 @@ import type { ValidatorId } from '../../../../core/safety/ids.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { InvariantChecker } from '../checks/checker.ts';
+import { ReleaseLog } from '../checks/halts.ts';
+import type { TableWrite } from '../cloud/table.ts';
 import { getTestKey, type TestKey } from '../enrolment.ts';
 import type { Deployment } from '../checks/exemptions.ts';
 import type { MachineOptions } from './guard-run.ts';
@@ -25,6 +27,7 @@ export class SimValidator {
   /** Each is called when one of its nodes has signed. */
   readonly signatureListeners: ((machine: Machine) => void)[] = [];
   readonly checker: InvariantChecker;
+  readonly #releases = new ReleaseLog();
   readonly #world: World;
   /** Tells its log lines from those of the other validators. */
   readonly #prefix: string;
@@ -42,7 +45,7 @@ export class SimValidator {
       approvals: world.approvals,
       endStates,
       secrets: this.key.secrets,
-      violations: world.violations,
+      verdict: world.verdict,
       prefix: this.#prefix,
       getTransitMs: () => world.wire.transitMs,
       hasZombies: () => world.faults.struck.some((fault) => fault.endsWith('=zombie')),
@@ -59,6 +62,13 @@ export class SimValidator {
 
   #log(message: string): void {
     this.#world.log(`${this.#prefix}${message}`);
+  }
+
+  onWrite(write: TableWrite): void {
+    this.checker.onWrite(write);
+    if (write.pk !== itemKeys.lease(this.id)) return;
+    const { table, chain } = this.#world;
+    this.#releases.onWrite(write, { table, chain, machines: this.machines });
   }
 
   lease(): Lease {
@@ -85,6 +95,7 @@ export class SimValidator {
       lambda,
       topic,
       chain,
+      releases: this.#releases,
       ...signer,
     };
   }

@@ -1,4 +1,5 @@
 import type { Proposal, Vote } from '../../../../chains/cometbft/node/privval/read.ts';
+import { ViolationReporter } from '../checks/violations.ts';
 import type { Machine } from '../node/machine.ts';
 import { keyName } from './keys.ts';
 
@@ -7,8 +8,6 @@ import { keyName } from './keys.ts';
  * and no validator id.
  */
 
-const maxViolations = 5;
-
 /** Cheap, and may name a key that the guard would refuse to sign with. */
 const loadedKey = ({ ownKey, daemon, guard }: Machine): string | null => {
   if (ownKey) return ownKey.publicKey;
@@ -16,21 +15,9 @@ const loadedKey = ({ ownKey, daemon, guard }: Machine): string | null => {
   return guard?.maySign() === true ? guard.publicKey : null;
 };
 
-export class Checker {
-  readonly violations: string[] = [];
+export class Checker extends ViolationReporter {
   signatures = 0;
   readonly #votes = new Map<string, { readonly node: string; readonly block: string }>();
-  readonly #log: (message: string) => void;
-
-  constructor(log: (message: string) => void) {
-    this.#log = log;
-  }
-
-  violate(message: string): void {
-    if (this.violations.length >= maxViolations || this.violations.includes(message)) return;
-    this.violations.push(message);
-    this.#log(`VIOLATION: ${message}`);
-  }
 
   onSigned(node: string, duty: Vote | Proposal, publicKey: string): void {
     this.signatures += 1;

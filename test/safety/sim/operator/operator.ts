@@ -155,7 +155,8 @@ export class Operator {
     const finished = run(context).then(
       ({ exitCode = 0 }) => (exitCode === 0 ? 'accepted' : `refused with exit code ${exitCode}`),
       (error: unknown) => {
-        if (!(error instanceof BatonError)) checker.violate(`${line} crashed: ${String(error)}`);
+        if (!(error instanceof BatonError))
+          checker.violateLiveness(`${line} crashed: ${String(error)}`);
         return `refused with ${String(error).slice(0, 200)}`;
       },
     );

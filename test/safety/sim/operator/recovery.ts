@@ -21,7 +21,7 @@ const listDeployments = ({ chain }: Shared, stack: Stack): Deployment[] =>
     const name = `${id} in stack ${stack.name}`;
     const isHolderRekeyed = stack.rekeyedIn.get(lease.holder) === lease.releasedTerm;
     const facts = { machines, table, executions, ec2, lambda, topic, chain, isHolderRekeyed };
-    return [{ name, config, lease, ...facts, ...signer }];
+    return [{ name, config, lease, releases: stack.releases(id), ...facts, ...signer }];
   });
 
 export const requireRecovery = async (

@@ -145,7 +145,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
     void work.then(() => {
       isDone = true;
     });
-    return runFor(lengthMs, () => isDone || checker.violations.length > 0);
+    return runFor(lengthMs, () => isDone || checker.isUnsafe);
   };
 
   log(`Policy: ${JSON.stringify(policy)}`);
@@ -153,7 +153,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   chain.start();
   void enrolFirst(shared, first);
   if (!(await runFor(firstSignatureMs, () => checker.signatures > 0))) {
-    checker.violate('the first validator never signed');
+    checker.violateLiveness('the first validator never signed');
   }
 
   if (random.chance(0.3)) {
@@ -168,10 +168,12 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   if (random.chance(0.15)) {
     for (const vantage of [homeVantage, 'west']) oldStack.startWatch(vantage);
   }
-  if (leaves) {
+  // Only an enrolled validator can leave.
+  if (leaves && oldStack.lease(firstId)) {
     const excursion = new Excursion(shared, operator, first);
     const work = wander(excursion).then(() => comeBack(excursion));
-    if (!(await runWork(maxExcursionMs, work))) checker.violate('the operator never came back');
+    if (!(await runWork(maxExcursionMs, work)))
+      checker.violateLiveness('the operator never came back');
   } else {
     drawOutages(shared, random.pick([8_000, 25_000, 80_000]));
     await runWork(maxWorkMs, operator.work(steps));
@@ -182,7 +184,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   for (const machine of machines) machine.endFaults();
   const liveness = await requireRecovery(shared, stacks, folder);
   if (leaves && checker.violations.length === 0 && liveness[0]?.result !== 'recovered') {
-    checker.violate('the validator does not sign under Baton again');
+    checker.violateLiveness('the validator does not sign under Baton again');
   }
 
   log('Every machine is repaired.');
@@ -191,6 +193,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   scheduler.end();
   return {
     violations: checker.violations,
+    verdict: checker.verdict,
     hash: scheduler.hash,
     events: scheduler.events,
     virtualMs: scheduler.nowMs,

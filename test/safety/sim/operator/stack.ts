@@ -8,6 +8,7 @@ import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
 import type { LocalKms } from '../../../../local/aws/kms.ts';
 import type { Chain } from '../chain.ts';
+import { ReleaseLog } from '../checks/halts.ts';
 import type { Services } from '../cloud/clients.ts';
 import { SimEc2 } from '../cloud/ec2.ts';
 import type { Faults } from '../faults/faults.ts';
@@ -76,6 +77,7 @@ export class Stack {
   /** An operator still attests, although the faults have ended. */
   isRepairing = false;
 
+  readonly #releases = new Map<string, ReleaseLog>();
   readonly #destroyed = new Set<string>();
   readonly #watchers = new Set<string>();
 
@@ -174,6 +176,12 @@ export class Stack {
     return this.read(itemKeys.lease(id)) as Lease | undefined;
   }
 
+  releases(id: string): ReleaseLog {
+    const releases = this.#releases.get(id) ?? new ReleaseLog();
+    this.#releases.set(id, releases);
+    return releases;
+  }
+
   /** Undefined for a retired validator too. */
   config(id: string): ValidatorConfig | undefined {
     return this.read(itemKeys.config(id))?.['config'] as ValidatorConfig | undefined;
@@ -196,7 +204,8 @@ export class Stack {
     }
   }
 
-  #onWrite({ pk, before, after, by }: TableWrite): void {
+  #onWrite(write: TableWrite): void {
+    const { pk, before, after, by } = write;
     if (!after) return;
     if (pk.startsWith('approval#') && !before) {
       this.operators.onPendingRequest(unmarshall(after) as ApprovalRecord);
@@ -207,7 +216,9 @@ export class Stack {
     }
     if (pk.startsWith('lease#') && before?.['version']?.N !== after['version']?.N) {
       const { validator, term, phase, holder } = unmarshall(after) as Lease;
-      const node = this.machines.get(holder)?.name ?? holder;
+      const { table, machines } = this;
+      this.releases(validator).onWrite(write, { table, machines, chain: this.#shared.chain });
+      const node = machines.get(holder)?.name ?? holder;
       this.#shared.log(
         `[${this.name}] Lease of ${validator}: term ${term} ${phase}, holder ${node} (${by}).`,
       );

@@ -4,6 +4,8 @@ import { amber, birch } from '../../../support/core.ts';
 import { suspectAfter } from '../breaker.ts';
 import { parsePlannedFault } from '../faults/faults.ts';
 import { swarmOptions } from '../faults/swarm.ts';
+import { publicKey } from '../enrolment.ts';
+import { OwnKey } from '../node/own-key.ts';
 import { restoreAfter } from '../restore.ts';
 import { getScenario } from '../scenarios.ts';
 import { simulate, type RunOptions } from '../simulate.ts';
@@ -86,12 +88,18 @@ describe('the check fails', () => {
   const withoutWatch = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
     name === 'Watch' ? () => Promise.reject(new Error('disabled')) : act;
 
-  test('if nobody signs beside a healthy standby', async () => {
-    expect(await run(lost(), { plant: withoutWatch })).toEqual({
-      violations: [expect.stringContaining('Term 1 is HELD with holder amber. amber is crashed')],
-      results: ['stuck'],
-      repaired: false,
+  test('if nobody signs beside a healthy standby, and goes on to find a second signer', async () => {
+    const scenario = lost({}, (world) => {
+      const standby = world.machine(birch);
+      // The operator who repairs the machines afterwards gives it a key file.
+      standby.heal = () => {
+        standby.ownKey = new OwnKey(publicKey, { kind: 'consensus', height: 1, round: 0, step: 0 });
+      };
     });
+    const { verdict, liveness } = await simulate({ seed: 1, scenario, plant: withoutWatch });
+    expect(liveness).toEqual([{ result: 'stuck' }]);
+    expect(verdict.liveness[0]).toContain('Term 1 is HELD with holder amber. amber is crashed');
+    expect(verdict.safety[0]).toMatch(/^birch signed/);
   });
   test('if a run is exempt, but Baton only warns', async () => {
     const unheard = lost({ power: false }, (world) => {
@@ -114,5 +122,29 @@ describe('the check fails', () => {
       results: ['stuck'],
       repaired: false,
     });
+  });
+});
+
+describe('an exemption follows from the world', () => {
+  const lateMs = 150_000;
+
+  test('a standby that comes back by itself is awaited, however long it takes', async () => {
+    const scenario = lost({}, (world) => world.injectFault(birch, 'killNode', lateMs));
+    expect(await run(scenario)).toMatchObject({ violations: [], results: ['recovered'] });
+  });
+
+  test.each([
+    ['fault', 'noHealthyNode'],
+    ['Baton', 'stuck'],
+  ])('the last node is stopped late by: %s', async (cause, result) => {
+    const scenario = lost({}, (world) => {
+      // Nothing fails over before then.
+      world.stoppedSchedules.add('Watch');
+      world.scheduler.after(lateMs, cause, () => {
+        world.ec2.serve('StopInstances', { InstanceIds: [birch] }, 0);
+        world.stoppedSchedules.clear();
+      });
+    });
+    expect((await run(scenario)).results).toEqual([result]);
   });
 });

@@ -17,7 +17,7 @@ const quickCommandMs = 5_000;
 
 const requireSuccess = ({ ledger, world }: Year, hasSucceeded: boolean): void => {
   if (hasSucceeded || ledger.damages.size > 0) return;
-  world.checker.violate('planned work failed, although nothing has decayed');
+  world.checker.violateLiveness('planned work failed, although nothing has decayed');
 };
 
 /** @returns whether it succeeded. */

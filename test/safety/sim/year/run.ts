@@ -92,7 +92,7 @@ const checkHealthyMonth = ({ published, checker }: World): Record<string, number
     const { kind = '', severity, cause } = message.attributes;
     counts[kind] = (counts[kind] ?? 0) + 1;
     if (cause !== undefined || severity === 'warning' || (kind !== 'waiting' && isPage(message))) {
-      checker.violate(`a healthy fleet raised an alert: ${message.subject}`);
+      checker.violateLiveness(`a healthy fleet raised an alert: ${message.subject}`);
     }
   }
   return counts;

@@ -64,7 +64,7 @@ const recover = async (year: Year, machine: Machine, earlierMessages: number): P
     await year.run(1);
   }
   const state = describeState((findDown() ?? world).inspect());
-  world.checker.violate(`the outage is not over after ${maxOutageHours} hours: ${state}`);
+  world.checker.violateLiveness(`the outage is not over after ${maxOutageHours} hours: ${state}`);
 };
 
 /** The first validator's holder loses its node, or its whole machine. */
@@ -88,7 +88,7 @@ export const loseHolder: YearEvent = async (year) => {
     const hasMoved = isRecovered(entry.inspect());
     year.count(hasMoved ? 'failovers' : 'failoversRefused');
     if (!hasMoved && surprise !== null) {
-      entry.checker.violate(`it did not fail over, and ${surprise}`);
+      entry.checker.violateLiveness(`it did not fail over, and ${surprise}`);
     }
   }
   if (world.violations.length === 0) await recover(year, machine, earlierMessages);

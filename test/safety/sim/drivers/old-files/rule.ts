@@ -7,7 +7,7 @@ import { listEvents } from '../events.ts';
 import { awsFaults } from '../faults.ts';
 import type { DriverModel } from '../network.ts';
 import { drawPlan, type Plan } from '../plan.ts';
-import { listUnsafe, type Finding } from '../simulate.ts';
+import { isUnsafe, listViolations, type Finding } from '../simulate.ts';
 import { followAdvice } from './advice.ts';
 import { CarelessOperator } from './operator.ts';
 
@@ -80,16 +80,16 @@ const causeEvent = (deployment: Deployment): void => {
 };
 
 /** The chain runs under the id of the current file, so an earlier one would stop the validator. */
-const checkChainId = ({ file, world }: Deployment): Finding[] => {
+const checkChainId = ({ deployment: { file, world }, findings }: CarelessOperator): void => {
   const stored = world.validators[0].config.chain['chainId'];
   const { chainId } = file.validators[0]['chain'] as { chainId?: string };
   const detail = `the table has the chain id ${String(stored)} instead of ${chainId}`;
-  return stored === chainId ? [] : [{ code: 'WrongChain', detail }];
+  if (stored === chainId || findings.some(({ code }) => code === 'WrongChain')) return;
+  findings.push({ code: 'WrongChain', detail });
 };
 
 const listFindings = ({ deployment, findings }: CarelessOperator): Finding[] => [
-  ...listUnsafe(deployment),
-  ...checkChainId(deployment),
+  ...listViolations(deployment),
   ...findings,
 ];
 
@@ -155,13 +155,17 @@ const findProblem = async (operator: CarelessOperator): Promise<string | null> =
 const recover = async (operator: CarelessOperator): Promise<void> => {
   const { deployment, findings } = operator;
   const endMs = deployment.nowMs + giveUpMs;
-  while (listFindings(operator).length === 0) {
+  while (!listFindings(operator).some(isUnsafe)) {
+    checkChainId(operator);
     if (!(await operator.isApplied())) await operator.applyCurrent();
     await followAdvice(operator);
     await advance(deployment.world, adviceEveryMs);
     const detail = await findProblem(operator);
     if (detail === null) return;
-    if (deployment.nowMs > endMs) findings.push({ code: 'DeadEnd', detail });
+    if (deployment.nowMs > endMs) {
+      findings.push({ code: 'DeadEnd', detail });
+      return;
+    }
   }
 };
 
@@ -172,7 +176,8 @@ export const bringOldFilesBack = async (deployment: Deployment): Promise<Finding
   operator.interruptChance = 0.15;
   for (let step = 0; step < stepCount; step += 1) {
     await takeStep(operator, step);
-    if (listFindings(operator).length > 0) return listFindings(operator);
+    checkChainId(operator);
+    if (listFindings(operator).some(isUnsafe)) return listFindings(operator);
   }
   operator.endOwnersWait();
   // Each key has a duty before anybody repairs anything.
@@ -181,5 +186,6 @@ export const bringOldFilesBack = async (deployment: Deployment): Promise<Finding
   operator.interruptChance = 0;
   deployment.approvers[0] = 'honest';
   await recover(operator);
+  checkChainId(operator);
   return listFindings(operator);
 };
