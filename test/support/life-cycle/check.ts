@@ -5,6 +5,7 @@ import type { Environment, Life } from './life.ts';
 /** What must come true after every step. */
 
 const statusPauseMs = 12_000;
+const controlPauseMs = 5_000;
 
 export const waitForSigners = (environment: Environment, nodes: readonly string[]): Promise<void> =>
   environment.eventually(async () => {
@@ -55,4 +56,13 @@ export const checkOutcome = async (life: Life): Promise<void> => {
   }, statusPauseMs);
   await waitForSigners(environment, signers);
   assert.equal(await environment.countConflicts(), 0, 'a duty was signed twice');
+};
+
+/** The last step of every life. A witness that misses this second signer has shown nothing. */
+export const runControl = async ({ environment, holder }: Life): Promise<void> => {
+  assert.equal(await environment.countConflicts(), 0, 'a duty was signed twice');
+  await environment.signTwice(holder);
+  await environment.eventually(async () => {
+    assert((await environment.countConflicts()) > 0, 'the witness has missed a second signer');
+  }, controlPauseMs);
 };

@@ -28,6 +28,8 @@ export interface Environment {
   findSigners(): Promise<string[]>;
   /** What the chain would punish, since it began. */
   countConflicts(): Promise<number>;
+  /** Starts a second client with the plain key of this node, which goes on signing. */
+  signTwice(holder: string): Promise<unknown>;
   cause(event: MachineEvent, node: string): Promise<unknown>;
   /** Makes the chain accept new keys of this node, where each has its own. */
   registerKeys(node: string): Promise<unknown>;

@@ -3,7 +3,7 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { root } from '../../../adapters/os/installation.ts';
-import { rowNames } from '../../support/life-cycle/rows.ts';
+import { realClients, rowNames, rows } from '../../support/life-cycle/rows.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { ensureVenv } from '../../infra/deploy/tools.ts';
 import { runIsolated } from './isolate.ts';
@@ -33,7 +33,11 @@ test.each(selected)('the life of %s', async (row) => {
   expect(findMissingRequirement()).toBeNull();
   const { build, runsContainers } = rigRows[row];
   const installation = process.env['BATON_RIG_PREFIX'] ?? installPackage();
-  await build(installation);
+  const version = await build(installation);
+  const client = realClients[rows[row].chain];
+  expect(version === null, 'whether the client is a fake').toBe(client === null);
+  // CI records this line.
+  if (client !== null) process.stdout.write(`Real client: ${client} ${version}\n`);
   await ensureVenv(root, console.error);
   const packages = [...rigPackages, ...(runsContainers ? ['docker.io', 'busybox-static'] : [])];
   const logFolder = join(root, '.cache/rig/logs/life-cycle', row);

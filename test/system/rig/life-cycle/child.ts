@@ -3,6 +3,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { runStep } from '../../../support/life-cycle/actions.ts';
+import { runControl } from '../../../support/life-cycle/check.ts';
 import { beginLife } from '../../../support/life-cycle/life.ts';
 import type { RowName } from '../../../support/life-cycle/rows.ts';
 import { listSteps } from '../../../support/life-cycle/steps.ts';
@@ -44,6 +45,8 @@ const live = async (deployment: Deployment): Promise<string[]> => {
     faults.push(...outcome.faults);
     assert.deepEqual([...station.aws.court.refused], [], 'a policy has refused a call');
   }
+  log('STEP control');
+  await runControl(life);
   return [...faults, ...operator.missingLines.map((line) => `not printed: ${line}`)];
 };
 

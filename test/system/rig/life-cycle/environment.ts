@@ -51,6 +51,7 @@ export const toEnvironment = (deployment: Deployment): Environment => {
     listMessages: () => station.aws.cloud.published,
     findSigners: () => setUp.findSigners(machines),
     countConflicts: () => setUp.countConflicts(),
+    signTwice: (holder) => setUp.signTwice(getMachine(holder), machines),
     cause: (event, node) => cause(deployment, event, getMachine(node)),
     registerKeys: async (node) => setUp.registerKeys?.(getMachine(node)),
     watch: async () => {

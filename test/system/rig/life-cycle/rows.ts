@@ -1,8 +1,10 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { cometbftBinary } from '../../../../local/testnet/binary.ts';
 import type { RowName } from '../../../support/life-cycle/rows.ts';
 import { lightningPrograms } from '../../clients/lightning-net.ts';
-import { isAgaveBuilt } from '../../clients/solana-build.ts';
+import { agaveFiles, isAgaveBuilt } from '../../clients/solana-build.ts';
 import { installEthereum } from '../../ethereum/prysm/install.ts';
 import { installCompose } from '../compose.ts';
 import { buildFakeClient } from '../hand-over/clients/build.ts';
@@ -19,24 +21,58 @@ import { startSolana } from './set-ups/solana.ts';
 /** How the rig runs each row of the life cycle. */
 
 export interface RigRow {
-  /** Builds the programs beforehand, because the run itself has no network. */
-  readonly build: (installation: string) => Promise<unknown>;
+  /**
+   * Builds the programs beforehand, because the run itself has no network.
+   * @returns the version of the real client, or null for a fake.
+   */
+  readonly build: (installation: string) => Promise<string | null>;
   start(options: SetUpOptions): Promise<SetUp>;
   readonly runsContainers?: boolean;
   readonly usesIdentityCenter?: boolean;
   /** The machine is also removed once, and added again. */
   readonly isOutsideEc2?: boolean;
-  /** A fake stands in for the client that the manual names, so the result is not recorded. */
-  readonly lacksRealClient?: boolean;
 }
 
-const cometbft = { build: () => cometbftBinary(console.error) };
-const prysm = { build: () => installEthereum(console.error) };
-const docker = { build: () => prysm.build().then(installCompose), runsContainers: true };
+const readVersion = (program: string, args: string[], pattern = /(\d+\.\d+\.\d+\S*)/): string => {
+  const output = execFileSync(program, args, { encoding: 'utf8' });
+  return pattern.exec(output)?.[1] ?? assert.fail(`${program} names no version: ${output}`);
+};
+
+const cometbft = {
+  build: async () => readVersion(await cometbftBinary(console.error), ['version']),
+};
+const prysm = {
+  // Only Prysm's own build system fills in `--version`.
+  build: async () => {
+    const { validator } = await installEthereum(console.error);
+    return readVersion('go', ['version', '-m', validator], /\/prysm\/v\d+\s+v(\S+)/);
+  },
+};
+const docker = {
+  build: () => {
+    installCompose();
+    return prysm.build();
+  },
+  runsContainers: true,
+};
+const agave = {
+  build: async () => {
+    assert(isAgaveBuilt(), 'agave is not built. Run: node test/system/clients/solana-build.ts');
+    const { lib, validator } = agaveFiles;
+    return readVersion('env', [`LD_LIBRARY_PATH=${lib}`, validator, '--version']);
+  },
+};
+const lnd = {
+  build: async () => {
+    const folders = await lightningPrograms(console.error);
+    return readVersion(`${folders.lnd}/lnd`, ['--version']);
+  },
+};
 const fake = {
   build: async (installation: string) => {
     const file = getFakeClient(installation);
     if (!existsSync(file)) await buildFakeClient(file);
+    return null;
   },
 };
 
@@ -55,7 +91,7 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
   'ethereum-keymanager': { ...prysm, start: (options) => startEthereum(options, 'keymanager') },
   'eth-docker': { ...docker, start: startEthDocker },
   'rocket-pool': { ...docker, start: startRocketPool },
-  solana: { ...fake, start: startSolana, lacksRealClient: !isAgaveBuilt() },
+  solana: { ...agave, start: startSolana },
   'near-producer': { ...fake, start: (options) => startNear(options, 'producer') },
   'near-endorser': {
     ...fake,
@@ -67,5 +103,5 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
     ...fake,
     start: (options) => startPolkadot(options, 'distinct-keys'),
   },
-  lightning: { build: () => lightningPrograms(console.error), start: startLightning },
+  lightning: { ...lnd, start: startLightning },
 };

@@ -62,6 +62,8 @@ export interface SetUp extends Witness {
   registerKeys?(machine: Machine): Promise<void>;
   /** Ends Baton's signing, and starts the holder's client with the key of the recovery copy. */
   goBack(holder: Machine, recovered: string): Promise<void>;
+  /** The witness's control: starts a second client with the holder's plain key. */
+  signTwice(holder: Machine, machines: readonly Machine[]): Promise<unknown>;
 }
 
 /** The arguments with which pgrep and pkill find the client. */

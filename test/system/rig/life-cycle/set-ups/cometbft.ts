@@ -1,4 +1,4 @@
-import { cpSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
 import { systemClock as clock } from '../../../../../adapters/os/clock.ts';
@@ -42,6 +42,24 @@ const createWitness = (net: Testnet): Witness => ({
   },
   countConflicts: async () => net.evidence(net.initialHeight, await net.head()),
 });
+
+/** A further node with the key. It has transactions of its own, so it proposes other blocks. */
+const signTwice = async (net: Testnet): Promise<void> => {
+  const getFile = (node: number, name: string): string =>
+    join(net.homes[node]?.dir ?? '', 'config', name);
+  cpSync(getFile(1, 'genesis.json'), getFile(standby, 'genesis.json'));
+  rmSync(getFile(standby, 'node_key.json'));
+  const config = editToml(readFileSync(getFile(standby, 'config.toml'), 'utf8'), [
+    ['p2p', 'laddr', `"tcp://${chainAddress}:26656"`],
+    ['mempool', 'broadcast', 'false'],
+  ]);
+  writeFileSync(getFile(standby, 'config.toml'), config);
+  net.startPeers([standby]);
+  setInterval(() => {
+    const url = `${net.getRpcUrl(standby)}/broadcast_tx_async?tx="k=${Date.now()}"`;
+    fetch(url).catch(() => undefined);
+  }, commitMs);
+};
 
 const handBack = async (operator: Operator, holder: Machine, key: string): Promise<void> => {
   const [retire, restore] = Guide.read('docs/operations/keys.md').steps('Back to a plain key file');
@@ -124,6 +142,7 @@ export const startCometbft = async (
         chown -R gaia: /var/lib/gaia
         systemctl enable --now ${names.unit}`);
     },
+    signTwice: () => signTwice(net),
     goBack: (holder, key) =>
       (arrangement === 'active-active' ? leaveArbiter : handBack)(operator, holder, key),
   };

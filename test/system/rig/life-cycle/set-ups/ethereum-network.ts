@@ -1,9 +1,10 @@
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { systemClock as clock } from '../../../../../adapters/os/clock.ts';
 import { Guide } from '../../../../support/guide.ts';
 import { findConflicts } from '../../../ethereum/prysm/conflicts.ts';
 import { installEthereum } from '../../../ethereum/prysm/install.ts';
-import { PrysmNet } from '../../../ethereum/prysm/net.ts';
+import { PrysmNet, withKeys } from '../../../ethereum/prysm/net.ts';
 import { RecordingProxy } from '../../../ethereum/prysm/proxy.ts';
 import { indices, mainnetRoot, writeSharedFolder } from '../../ethereum-files.ts';
 import type { NodeName } from '../../net.ts';
@@ -40,8 +41,8 @@ const createWitness = (net: PrysmNet, recorders: Record<NodeName, RecordingProxy
   },
   countConflicts: async () => {
     const { amber, birch } = recorders;
-    const conflicts = findConflicts([...amber.published, ...birch.published]);
-    return conflicts.length + amber.unknown + birch.unknown;
+    assert.equal(amber.unknown + birch.unknown, 0, 'a recorder could not read a duty');
+    return findConflicts([...amber.published, ...birch.published]).length;
   },
 });
 
@@ -79,6 +80,11 @@ export const startEthereumNetwork = async (dir: string, spareKeys = 0) => {
     beaconUrls,
     shared: {
       ...createWitness(net, recorders),
+      // Its blocks have another graffiti.
+      signTwice: async ({ name }: Machine) => {
+        const url = beaconUrls[name === 'amber' ? 'birch' : 'amber'];
+        net.client('twin', { url, args: withKeys(0, indices.length) });
+      },
       validator: 'pool-1',
       unit: 'prysm-validator.service',
       binds: [

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -7,10 +8,13 @@ import { Guide } from '../../../../support/guide.ts';
 import { LightningNet } from '../../../clients/lightning-net.ts';
 import { fundedPeer, makeWallet, password } from '../../../clients/lightning.ts';
 import { nodeAddress } from '../../net.ts';
+import { eventually } from '../eventually.ts';
 import { machineIds, type Machine } from '../machine.ts';
-import type { SetUp, SetUpOptions, Witness } from '../set-up.ts';
+import type { SetUp, SetUpOptions } from '../set-up.ts';
+import { findOther, startTwin } from '../twin.ts';
+import { callLnd, createWitness } from './lightning-witness.ts';
 
-/** The guide's section on Lightning, with real lnd, etcd and btcd. A duty is to accept a payment. */
+/** The guide's section on Lightning, with real lnd, etcd and btcd. */
 
 const names = { validator: 'ln-1', unit: 'lnd.service', program: '/usr/local/bin/lnd' };
 const home = '/home/lnd/.lnd';
@@ -37,15 +41,6 @@ NoNewPrivileges=true
 WantedBy=multi-user.target
 `;
 
-const callLnd = async (address: string, path: string, body?: object) => {
-  const response = await fetch(`http://${address}:8080${path}`, {
-    signal: AbortSignal.timeout(body ? 10_000 : 1_500),
-    ...(body && { method: 'POST', body: JSON.stringify(body) }),
-  });
-  if (!response.ok) throw new Error(await response.text());
-  return (await response.json()) as Record<string, string>;
-};
-
 /** Leads to bitcoind, and to whichever lnd runs. */
 const startProxy = (readHeight: () => number): Promise<string> =>
   listen(
@@ -60,33 +55,6 @@ const startProxy = (readHeight: () => number): Promise<string> =>
       );
     }),
   );
-
-/** The channel's other end, which closes it if it ever sees an old state. */
-const createWitness = (peer: Awaited<ReturnType<typeof fundedPeer>>): Witness => {
-  let hasChannel = false;
-  const pay = async ({ address }: Machine): Promise<void> => {
-    const { identity_pubkey: id = '' } = await callLnd(address, '/v1/getinfo');
-    const { peers } = await peer.ask<{ peers: { address: string }[] }>('listpeers');
-    if (!peers.some((one) => one.address.startsWith(address))) {
-      if (peers.length > 0) await peer.ask('disconnect', id);
-      await peer.ask('connect', `${id}@${address}:9735`);
-    }
-    if (!hasChannel) await peer.ask('openchannel', id, '1000000');
-    hasChannel = true;
-    const invoice = await callLnd(address, '/v1/invoices', { value: 1_000 });
-    await peer.ask('payinvoice', '--force', '--json', invoice['payment_request'] ?? '');
-  };
-  return {
-    findSigners: async (machines) => {
-      const paid = await Promise.allSettled(machines.map(pay));
-      return machines
-        .filter((_, index) => paid[index]?.status === 'fulfilled')
-        .map(({ name }) => name);
-    },
-    countConflicts: async () =>
-      1 - (await peer.ask<{ channels: unknown[] }>('listchannels')).channels.length,
-  };
-};
 
 export const startLightning = async ({ installation, operator }: SetUpOptions): Promise<SetUp> => {
   const net = new LightningNet();
@@ -113,6 +81,26 @@ export const startLightning = async ({ installation, operator }: SetUpOptions): 
     if (key) machine.write(passwordFile, key, 0o600);
     await machine.type('chown -R lnd: /home/lnd /etc/lnd');
   };
+  const witness = createWitness(peer);
+  /** A second lnd runs on an old copy of etcd, and publishes that state. Each must be noticed. */
+  const signTwice: SetUp['signTwice'] = async (holder, machines) => {
+    const other = findOther(holder, machines);
+    const copy = await net.copyOfEtcd();
+    await eventually(() => witness.pay(holder));
+    other.forward(`https://${copy}`);
+    await configure(other, password);
+    const conf = other.read(`${home}/lnd.conf`).replace(net.etcd, copy);
+    other.write(`${home}/lnd.conf`, conf.replace('election=true', 'election=false'));
+    await startTwin(other, unit);
+    await eventually(async () => assert(await witness.countConflicts(), 'two lnd go unnoticed'));
+    assert.equal(await witness.countLostChannels(), 0);
+    const channel = "$(lncli listchannels | jq -r '.channels[0].channel_point' | tr : ' ')";
+    await eventually(() => other.type(`lncli closechannel --force ${channel}`), blockMs);
+    await eventually(async () => {
+      assert.match(JSON.stringify(await peer.ask('closedchannels')), /BREACH_CLOSE/);
+      assert.equal(await witness.countLostChannels(), 1);
+    }, blockMs);
+  };
   const scripts = {
     lncli: `/opt/lncli --lnddir=${home} --network=simnet --no-macaroons "$@"`,
     'bitcoin-cli': `curl -sSf ${east}/rest/chaininfo.json`,
@@ -120,7 +108,8 @@ export const startLightning = async ({ installation, operator }: SetUpOptions): 
   const examples = join(installation, 'lib/node_modules/baton-failover/chains/systemd/examples');
   return {
     ...names,
-    ...createWitness(peer),
+    ...witness,
+    signTwice,
     binds: [
       [`${net.bin.lnd}/lnd`, names.program],
       [`${net.bin.lnd}/lncli`, '/opt/lncli'],

@@ -4,6 +4,7 @@ import { FakeNear } from '../../../chains/fakes/near/server.ts';
 import { writeTimeline } from '../../hand-over/site.ts';
 import type { Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
+import { copyFiles, findOther, startTwin } from '../twin.ts';
 import { FakeNetwork, getFakeClient } from './fake-network.ts';
 
 /** The guide's section on NEAR, with a fake neard. */
@@ -67,6 +68,11 @@ export const startNear = async (
       await machine.type(`systemctl enable --now ${names.unit}`);
     },
     beforeHandOver: (amber) => configure(amber),
+    signTwice: (holder, all) => {
+      const other = findOther(holder, all);
+      copyFiles(holder, other, [home]);
+      return startTwin(other, unit);
+    },
     goBack: (holder, key) => {
       const follow = (instructions: string): Promise<unknown> => {
         const setting = /"validator_key_file": "[^"]+"/;

@@ -7,6 +7,7 @@ import { toMachineUrl, writeTimeline } from '../../hand-over/site.ts';
 import { toKeyFile } from '../../hand-over/sites/polkadot.ts';
 import type { Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
+import { copyFiles, findOther, startTwin } from '../twin.ts';
 import { FakeNetwork, getFakeClient } from './fake-network.ts';
 
 /** The guide's section on Polkadot, with a fake node in a sandbox like that of its Debian package. */
@@ -114,6 +115,11 @@ export const startPolkadot = async (
     },
     afterGuard: async (machine) => {
       if (!isDistinct && machine.name === 'birch') await configure(machine);
+    },
+    signTwice: (holder, all) => {
+      const other = findOther(holder, all);
+      copyFiles(holder, other, [basePath, '/etc/default/polkadot']);
+      return startTwin(other, unit);
     },
     goBack: (holder, recovered) => {
       const follow = async (): Promise<void> => {

@@ -2,8 +2,6 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { callRpc } from '../../../../../chains/shared/rpc/rpc.ts';
 import { fetchGenesisHash } from '../../../../../chains/solana/protocol/node-rpc.ts';
-import type { Pair } from '../../../chains/fakes/solana/pair.ts';
-import { SolanaCluster } from '../../../chains/fakes/solana/server.ts';
 import { agaveFiles } from '../../../clients/solana-build.ts';
 import {
   getRpcUrl,
@@ -18,53 +16,17 @@ import {
 } from '../../agave/site.ts';
 import { relayLeaderRpc } from '../../agave/stack.ts';
 import { listVotes, readLandedVote } from '../../agave/votes.ts';
-import { stakedPair } from '../../hand-over/clients/agave.ts';
-import { clientLog, writeTimeline } from '../../hand-over/site.ts';
+import { clientLog } from '../../hand-over/site.ts';
 import { waitFor } from '../../hand-over/wait.ts';
 import { chainAddress } from '../../net.ts';
 import type { Machine } from '../machine.ts';
-import type { SetUp, SetUpOptions, Witness } from '../set-up.ts';
-import { FakeNetwork, getFakeClient } from './fake-network.ts';
+import type { SetUpOptions, Witness } from '../set-up.ts';
 
-/** The two clusters on which Solana's row can run: real agave, and a fake. */
+/** The cluster of real agave nodes on which Solana's row runs. */
 
 const command = '/home/sol/bin/agave-validator';
 /** A probe gives a vote as long to land. */
 const landingSlots = 8;
-
-export interface Cluster extends Witness, Pick<SetUp, 'program' | 'binds'> {
-  readonly genesisHash: string;
-  readonly voteAccount: string;
-  readonly identity: Pair;
-  /** Absent if the identity votes. */
-  readonly voter?: Pair;
-  readonly vantages: readonly [string, string];
-  /** Gives a machine what its client needs to join. */
-  prepare(machine: Machine): void;
-  adaptUnit(unit: string, machine: Machine): string;
-}
-
-export const startFakeCluster = async ({ dir, installation }: SetUpOptions): Promise<Cluster> => {
-  const cluster = new SolanaCluster(stakedPair);
-  const first = cluster.node({ name: 'first', ledger: join(dir, 'first') });
-  const second = cluster.node({ name: 'second', ledger: join(dir, 'second') });
-  await Promise.all([first.start(), second.start()]);
-  const network = new FakeNetwork(cluster.slot, 400, (signers) => {
-    for (const node of signers) cluster.take({ slot: cluster.slot + 1, node });
-    cluster.tick();
-  });
-  return {
-    ...network.witness,
-    genesisHash: cluster.genesisHash,
-    voteAccount: cluster.voteAccount,
-    identity: stakedPair,
-    vantages: [first.url, second.url],
-    program: command,
-    binds: [[getFakeClient(installation), command]],
-    prepare: (machine) => writeTimeline(machine, network.timeline),
-    adaptUnit: (unit) => unit,
-  };
-};
 
 const waitForSlot = (slot: number): Promise<boolean> =>
   waitFor(`slot ${slot}`, async () => (await readSlot('leader')) >= slot);
@@ -83,7 +45,7 @@ const createWitness = (machines: readonly Machine[]): Witness => ({
   },
 });
 
-export const startAgaveCluster = async ({ dir }: SetUpOptions): Promise<Cluster> => {
+export const startAgaveCluster = async ({ dir }: SetUpOptions) => {
   // With so little stake, the schedule that the RPC shows agrees with the fixed one.
   const leader = new Leader(dir, { address: chainAddress, stake: 10 });
   const genesis = join(dir, 'genesis');
@@ -97,18 +59,19 @@ export const startAgaveCluster = async ({ dir }: SetUpOptions): Promise<Cluster>
     voteAccount: keys.voter.address,
     identity: keys.staked,
     voter: keys.voter,
-    vantages: [getRpcUrl('leader'), relayLeaderRpc()],
+    vantages: [getRpcUrl('leader'), relayLeaderRpc()] as const,
     program: nodeProgram,
     binds: [
       [agaveFiles.validator, command],
       [agaveFiles.node, nodeProgram],
       [join(agaveFiles.lib, 'librocksdb.so'), '/usr/lib/librocksdb.so'],
-    ],
-    prepare: (machine) => {
+    ] as const,
+    /** Gives a machine what its client needs to join. */
+    prepare: (machine: Machine) => {
       machines.push(machine);
       cpSync(genesis, join(machine.root, ledger), { recursive: true });
     },
-    adaptUnit: (unit, { name, address }) => {
+    adaptUnit: (unit: string, { name, address }: Machine) => {
       const settings = [
         `Environment=${nodeEnvironment}`,
         `StandardOutput=append:${clientLog}`,

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { Guide } from '../../../../support/guide.ts';
 import { randomPair } from '../../../chains/fakes/solana/pair.ts';
-import { isAgaveBuilt } from '../../../clients/solana-build.ts';
+import { ledger } from '../../agave/site.ts';
 import { machineIds, type Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
-import { startAgaveCluster, startFakeCluster } from './solana-clusters.ts';
+import { findOther, startTwin } from '../twin.ts';
+import { startAgaveCluster } from './solana-clusters.ts';
 
-/** The guide's section on Solana, with real agave where it is built. */
+/** The guide's section on Solana, with real agave. */
 
 const names = { validator: 'sol-1', unit: 'sol.service' };
 const unitFile = `/etc/systemd/system/${names.unit}`;
@@ -17,12 +18,11 @@ const voterFile = '/home/sol/voter.json';
 
 export const startSolana = async (options: SetUpOptions): Promise<SetUp> => {
   const { operator } = options;
-  const cluster = await (isAgaveBuilt() ? startAgaveCluster(options) : startFakeCluster(options));
+  const cluster = await startAgaveCluster(options);
   const { identity, voter, vantages } = cluster;
   /** @returns the flags that load them. */
   const writeKeypairs = (machine: Machine): string => {
     machine.write(keyFile, identity.text, 0o600);
-    if (!voter) return `--identity ${keyFile}`;
     machine.write(voterFile, voter.text, 0o600);
     return `--identity ${keyFile} --authorized-voter ${voterFile}`;
   };
@@ -37,10 +37,12 @@ export const startSolana = async (options: SetUpOptions): Promise<SetUp> => {
     'i-0a1b2c3d4e5f60718': machineIds.amber,
     'i-0b2c3d4e5f6071829': machineIds.birch,
   });
+  const formatUnit = (machine: Machine, flags: string): string =>
+    cluster.adaptUnit(guide.file(unitFile), machine).replace(spareFlags, flags);
   const configure = async (machine: Machine, flags = spareFlags): Promise<void> => {
     machine.write(
       unitFile,
-      cluster.adaptUnit(guide.file(unitFile), machine).replace(spareFlags, flags),
+formatUnit(machine, flags)
     );
     await machine.type('chown sol: /home/sol /home/sol/*; systemctl daemon-reload');
   };
@@ -62,6 +64,13 @@ export const startSolana = async (options: SetUpOptions): Promise<SetUp> => {
       await machine.type(`systemctl enable --now ${names.unit}`);
     },
     beforeHandOver: (amber) => configure(amber),
+    // While it catches up without a tower, it votes on slots that the holder has voted on.
+    signTwice: async (holder, machines) => {
+      const other = findOther(holder, machines);
+      const flags = writeKeypairs(other);
+      await other.type(`chown sol: /home/sol/*; rm -f ${ledger}/tower-*`);
+      await startTwin(other, formatUnit(other, flags));
+    },
     goBack: (holder, key) => {
       const follow = async (instructions: string): Promise<void> => {
         assert.doesNotMatch(instructions, /finalized slot/, 'the tower is not current');
