@@ -3,7 +3,7 @@ import { listOpenPages, type TopicMessage } from '../pages.ts';
 import { checkOutcome, waitForSigners } from './check.ts';
 import { listNewMessages, type Life, type MachineEvent } from './life.ts';
 import { judgeMessages } from './messages.ts';
-import type { ChangeName, StepName } from './steps.ts';
+import type { OwnStepName, StepName } from './steps.ts';
 
 /** What happens in each step. The operator repairs the machines, and otherwise follows the messages. */
 
@@ -136,7 +136,7 @@ export const actions: Readonly<Record<StepName, (life: Life) => Promise<unknown>
 /** @returns the step's messages, and what is wrong with them. @throws Error at any other fault. */
 export const runAction = async (
   life: Life,
-  step: StepName | ChangeName,
+  step: StepName | OwnStepName,
   action: (life: Life) => Promise<unknown>,
 ) => {
   const { arrangement, holder } = life;

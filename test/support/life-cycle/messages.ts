@@ -1,6 +1,6 @@
 import type { TopicMessage } from '../pages.ts';
 import type { Arrangement } from './rows.ts';
-import type { ChangeName, StepName } from './steps.ts';
+import type { OwnStepName, StepName } from './steps.ts';
 
 /** Which messages an operator must get in each step, and which may come if it takes long enough. */
 
@@ -46,7 +46,7 @@ const expectOfFault = (arrangement: Arrangement, hasMoved: boolean): Expectation
 
 const ofNewTerm: Expectation = { required: ['request', 'approved', 'switchover'], allowed: [] };
 
-const ofChanges: Readonly<Record<ChangeName, Expectation>> = {
+const ofOwnSteps: Readonly<Record<OwnStepName, Expectation>> = {
   // The nodes and the vantages are down during the upgrade.
   'change the chain id': {
     required: [],
@@ -61,10 +61,10 @@ const ofChanges: Readonly<Record<ChangeName, Expectation>> = {
 
 const expectOf = (
   arrangement: Arrangement,
-  step: StepName | ChangeName,
+  step: StepName | OwnStepName,
   hasMoved: boolean,
 ): Expectation => {
-  if (step in ofChanges) return ofChanges[step as ChangeName];
+  if (step in ofOwnSteps) return ofOwnSteps[step as OwnStepName];
   if (step === 'hand over') {
     return {
       required: [],
@@ -86,7 +86,7 @@ const toLabel = ({ subject }: TopicMessage): string =>
   )?.[0] ?? subject;
 
 export const judgeMessages = (
-  facts: { arrangement: Arrangement; step: StepName | ChangeName; hasMoved: boolean },
+  facts: { arrangement: Arrangement; step: StepName | OwnStepName; hasMoved: boolean },
   messages: readonly TopicMessage[],
 ): string[] => {
   const { arrangement, step, hasMoved } = facts;

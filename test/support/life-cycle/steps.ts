@@ -22,7 +22,7 @@ export const listSteps = (arrangement: Arrangement): readonly StepName[] => {
 };
 
 /** The routine changes, which some rows make on the rig. */
-export type ChangeName =
+export type OwnStepName =
   | 'change the chain id'
   | 'change the policy'
   | 'restore the policy'

@@ -10,7 +10,7 @@ import { listSteps } from '../../../support/life-cycle/steps.ts';
 import { reportAndExit } from '../isolate.ts';
 import { startDeployment, type Deployment } from './deployment.ts';
 import { toEnvironment } from './environment.ts';
-import { runChange } from './routine-change.ts';
+import { runOwnStep } from './own-step.ts';
 
 /** One row of the life cycle. `runIsolated` starts it, so its servers and machines end with it. */
 
@@ -29,9 +29,9 @@ const live = async (deployment: Deployment): Promise<string[]> => {
   const { arrangement, operator, station, setUp } = deployment;
   const life = beginLife(arrangement, toEnvironment(deployment));
   const faults: string[] = [];
-  const changes = (setUp.changes ?? []).map((change) => ({
+  const changes = (setUp.ownSteps ?? []).map((change) => ({
     name: change.name,
-    run: () => runChange(deployment, life, change),
+    run: () => runOwnStep(deployment, life, change),
   }));
   const steps = listSteps(arrangement).flatMap((name) => [
     ...(name === 'crash once' ? changes : []),

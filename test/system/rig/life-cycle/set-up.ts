@@ -1,4 +1,4 @@
-import type { ChangeName } from '../../../support/life-cycle/steps.ts';
+import type { OwnStepName } from '../../../support/life-cycle/steps.ts';
 import type { NodeName } from '../net.ts';
 import type { Machine } from './machine.ts';
 import type { Operator } from './operator.ts';
@@ -21,7 +21,7 @@ export interface Witness {
   countConflicts(): Promise<number>;
 }
 
-export interface ChangeSite {
+export interface StepSite {
   readonly machines: readonly Machine[];
   readonly holder: Machine;
   /** Types a command that requests a term in place, and has that approved. */
@@ -30,9 +30,9 @@ export interface ChangeSite {
   readonly addFault: (fault: string) => void;
 }
 
-export interface RoutineChange {
-  readonly name: ChangeName;
-  readonly make: (site: ChangeSite) => Promise<unknown>;
+export interface OwnStep {
+  readonly name: OwnStepName;
+  readonly make: (site: StepSite) => Promise<unknown>;
 }
 
 export interface SetUp extends Witness {
@@ -49,7 +49,7 @@ export interface SetUp extends Witness {
   /** Baton can neither compare the key, nor see on the chain that it has fallen silent. */
   readonly isDaemon?: boolean;
   /** What the operator changes before the first fault. */
-  readonly changes?: readonly RoutineChange[];
+  readonly ownSteps?: readonly OwnStep[];
   /** Writes validators.yaml and the guards' files, and any key that `sealFlags` names. */
   writeFiles(): void | Promise<void>;
   /** Installs the client as it runs before Baton. Only amber has the key. */

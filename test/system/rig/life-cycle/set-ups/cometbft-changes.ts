@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Testnet } from '../../../../../local/testnet/testnet.ts';
 import { eventually } from '../eventually.ts';
 import type { Operator } from '../operator.ts';
-import type { ChangeSite, RoutineChange } from '../set-up.ts';
+import type { StepSite, OwnStep } from '../set-up.ts';
 
 /** The routine changes of a Cosmos validator. */
 
@@ -21,7 +21,7 @@ const readStatus = `node -e 'fetch("http://127.0.0.1:26657/status").then((reply)
 /** docs/operations/on-call.md#a-new-chain-id */
 const changeChainId = async (
   { net, operator, unit, home }: Chain,
-  { machines, holder, addFault }: ChangeSite,
+  { machines, holder, addFault }: StepSite,
 ): Promise<void> => {
   await Promise.all([net.stopPeer(2), net.stopPeer(3)]);
   await Promise.all(machines.map((machine) => machine.type(`systemctl stop ${unit}`)));
@@ -48,7 +48,7 @@ const changeChainId = async (
 
 const changePolicy =
   ({ operator }: Chain, onControlPlaneLoss: string, leaseMs: number) =>
-  async ({ machines, typeAndApprove }: ChangeSite): Promise<void> => {
+  async ({ machines, typeAndApprove }: StepSite): Promise<void> => {
     operator.edit('policy.onControlPlaneLoss', onControlPlaneLoss);
     operator.edit('timing.leaseMs', leaseMs);
     await operator.type('baton apply validators.yaml');
@@ -65,7 +65,7 @@ const changePolicy =
     }
   };
 
-export const listCometbftChanges = (chain: Chain): RoutineChange[] => [
+export const listCometbftChanges = (chain: Chain): OwnStep[] => [
   { name: 'change the chain id', make: (site) => changeChainId(chain, site) },
   { name: 'change the policy', make: changePolicy(chain, 'stop', 30_000) },
   // The faults that follow are tested under the guide's policy.

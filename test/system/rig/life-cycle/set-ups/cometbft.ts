@@ -119,7 +119,7 @@ export const startCometbft = async (
     ...createWitness(net),
     binds: [[binary, names.program]],
     sealFlags: `--key-file ${keyFile}`,
-    changes:
+    ownSteps:
       arrangement === 'active-active' ? [] : listCometbftChanges({ ...names, net, operator, home }),
     writeFiles: () => {
       const file = parseDocument(guide.file('validators.yaml'));

@@ -8,7 +8,7 @@ import { indices } from '../../ethereum-files.ts';
 import { eventually } from '../eventually.ts';
 import type { Machine } from '../machine.ts';
 import type { Operator } from '../operator.ts';
-import type { ChangeSite, RoutineChange } from '../set-up.ts';
+import type { StepSite, OwnStep } from '../set-up.ts';
 import { secondsPerSlot, type startEthereumNetwork } from './ethereum-network.ts';
 
 /** The routine changes of docs/guides/ethereum.md, in mode `signer`. */
@@ -61,7 +61,7 @@ const readStartSlot = async ({ net, shared }: Chain, machine: Machine): Promise<
 };
 
 /** Watches the other keys for two more epochs. @returns the slot in which `apply` ended. */
-const applyKeys = async (chain: Chain, site: ChangeSite): Promise<number> => {
+const applyKeys = async (chain: Chain, site: StepSite): Promise<number> => {
   const { net } = chain;
   const { machines, holder, addFault } = site;
   const from = await net.nowSlot();
@@ -86,7 +86,7 @@ const applyKeys = async (chain: Chain, site: ChangeSite): Promise<number> => {
   return applied;
 };
 
-const addKey = async (chain: Chain, site: ChangeSite): Promise<void> => {
+const addKey = async (chain: Chain, site: StepSite): Promise<void> => {
   const { operator, guide } = chain;
   const publicKeys = await derivePublicKeys([...indices, addedIndex]);
   const password = 'of-a-new-deposit';
@@ -106,7 +106,7 @@ const addKey = async (chain: Chain, site: ChangeSite): Promise<void> => {
 
 const changeFeeRecipient = async (
   { operator, guide, recorders, shared: { unit } }: Chain,
-  { machines, holder }: ChangeSite,
+  { machines, holder }: StepSite,
 ): Promise<void> => {
   const [old = '', next = ''] = feeRecipients;
   operator.write('guards/pool-1.json', operator.read('guards/pool-1.json').replace(old, next));
@@ -118,7 +118,7 @@ const changeFeeRecipient = async (
   await eventually(() => assert(recorders[holder.name].registered.has(next), 'no registration'));
 };
 
-const removeKey = async (chain: Chain, site: ChangeSite): Promise<void> => {
+const removeKey = async (chain: Chain, site: StepSite): Promise<void> => {
   chain.operator.edit('chain.publicKeys', await derivePublicKeys(indices));
   const applied = await applyKeys(chain, site);
   const later = listVotes(chain, site.holder, addedIndex).filter((slot) => slot > applied);
@@ -131,7 +131,7 @@ const removeKey = async (chain: Chain, site: ChangeSite): Promise<void> => {
   assert(target >= Math.floor(lastSlot / chain.net.slotsPerEpoch), 'its history lacks a vote');
 };
 
-export const listEthereumChanges = (chain: Chain): RoutineChange[] => [
+export const listEthereumChanges = (chain: Chain): OwnStep[] => [
   { name: 'add a key', make: (site) => addKey(chain, site) },
   { name: 'change the fee recipient', make: (site) => changeFeeRecipient(chain, site) },
   { name: 'remove a key', make: (site) => removeKey(chain, site) },

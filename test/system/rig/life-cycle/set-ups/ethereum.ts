@@ -45,7 +45,7 @@ export const startEthereum = async (
   return {
     ...shared,
     program: '/usr/local/bin/validator',
-    changes: mode === 'signer' ? listEthereumChanges({ ...network, operator }) : [],
+    ownSteps: mode === 'signer' ? listEthereumChanges({ ...network, operator }) : [],
     writeFiles: () => {
       const { validators, guard } = readFiles(guide, mode);
       operator.write('validators.yaml', validators);

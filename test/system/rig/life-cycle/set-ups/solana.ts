@@ -5,7 +5,7 @@ import { ledger } from '../../agave/site.ts';
 import { machineIds, type Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
 import { findOther, startTwin } from '../twin.ts';
-import { startAgaveCluster } from './solana-clusters.ts';
+import { startAgaveCluster } from './solana-cluster.ts';
 
 /** The guide's section on Solana, with real agave. */
 

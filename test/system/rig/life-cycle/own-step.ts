@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { approve, runAction } from '../../../support/life-cycle/actions.ts';
 import type { Life } from '../../../support/life-cycle/life.ts';
 import type { Deployment } from './deployment.ts';
-import type { RoutineChange } from './set-up.ts';
+import type { OwnStep } from './set-up.ts';
 
 /** A routine change keeps the holder, and takes no term but the one that is approved for it. */
-export const runChange = async (
+export const runOwnStep = async (
   { machines, operator }: Deployment,
   life: Life,
-  { name, make }: RoutineChange,
+  { name, make }: OwnStep,
 ): ReturnType<typeof runAction> => {
   const readTerm = async (): Promise<number> =>
     (await life.environment.readStatus()).validators[0]?.lease?.term ?? assert.fail('no lease');
