@@ -10,7 +10,7 @@ import type { OwnStepName, StepName } from './steps.ts';
 const listOthers = ({ environment, holder }: Life): string[] =>
   environment.nodes.filter((node) => node !== holder);
 
-const expectMove = (life: Life): void => {
+export const expectMove = (life: Life): void => {
   life.signers = listOthers(life);
   life.holder = life.signers[0] ?? life.holder;
 };

@@ -4,7 +4,7 @@ import type { Environment, Life } from './life.ts';
 
 /** What must come true after every step. */
 
-const statusPauseMs = 12_000;
+export const statusPauseMs = 12_000;
 const controlPauseMs = 5_000;
 
 export const waitForSigners = (environment: Environment, nodes: readonly string[]): Promise<void> =>

@@ -46,7 +46,10 @@ const expectOfFault = (arrangement: Arrangement, hasMoved: boolean): Expectation
 
 const ofNewTerm: Expectation = { required: ['request', 'approved', 'switchover'], allowed: [] };
 
+const silence: Expectation = { required: [], allowed: [] };
+
 const ofOwnSteps: Readonly<Record<OwnStepName, Expectation>> = {
+  'protect at the terminal': { ...ofNewTerm, allowed: ['down'] },
   // The nodes and the vantages are down during the upgrade.
   'change the chain id': {
     required: [],
@@ -55,8 +58,15 @@ const ofOwnSteps: Readonly<Record<OwnStepName, Expectation>> = {
   'change the policy': ofNewTerm,
   'restore the policy': ofNewTerm,
   'add a key': ofNewTerm,
-  'change the fee recipient': { required: [], allowed: [] },
+  'change the fee recipient': silence,
   'remove a key': ofNewTerm,
+  'renew the term': ofNewTerm,
+  'restart the guard': silence,
+  'kill the guard': silence,
+  'stop and start the guard': silence,
+  reboot: silence,
+  'lose power briefly': silence,
+  'restore an old disk': silence,
 };
 
 const expectOf = (
@@ -71,7 +81,7 @@ const expectOf = (
       allowed: arrangement === 'active-active' ? ['down', 'noMember'] : ['down'],
     };
   }
-  if (step === 'go back') return { required: [], allowed: [] };
+  if (step === 'go back') return silence;
   if (!step.startsWith('switch')) return expectOfFault(arrangement, hasMoved);
   return {
     required: hasMoved ? ['request', 'approved', 'switchover'] : [],

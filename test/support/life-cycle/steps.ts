@@ -21,11 +21,29 @@ export const listSteps = (arrangement: Arrangement): readonly StepName[] => {
   return stepNames.filter((name) => arrangement !== 'one-node' || !name.startsWith('switch'));
 };
 
-/** The routine changes, which some rows make on the rig. */
+/** What a fake client goes through on the rig. The simulator has its other steps. */
+export const systemdSteps: readonly StepName[] = [
+  'watch',
+  'hand over',
+  'switch over',
+  'lose power',
+  'return',
+  'go back',
+];
+
+/** The steps that only some rows have, and only on the rig. */
 export type OwnStepName =
+  | 'protect at the terminal'
   | 'change the chain id'
   | 'change the policy'
   | 'restore the policy'
   | 'add a key'
   | 'change the fee recipient'
-  | 'remove a key';
+  | 'remove a key'
+  | 'renew the term'
+  | 'restart the guard'
+  | 'kill the guard'
+  | 'stop and start the guard'
+  | 'reboot'
+  | 'lose power briefly'
+  | 'restore an old disk';

@@ -123,7 +123,7 @@ export const clientTests: readonly ClientTest[] = [
     chain: 'ethereum',
     client: 'Prysm',
     version: prysmVersion,
-    real: `Watching, and moves in modes signer and keymanager (${moves}), on Electra with ${executionClient}`,
+    real: `Watching running and stopped keys, on Electra with ${executionClient}. Moves are steps of the life cycle`,
     recorded: 'Probe, keymanager API',
     build: ({ say: log }) => installEthereum(log),
     run: ({ record, slotSeconds }) =>
@@ -146,7 +146,7 @@ export const clientTests: readonly ClientTest[] = [
     chain: 'solana',
     client: 'agave',
     version: agave.version,
-    real: 'Watching a healthy, a delinquent and an unadmitted validator on its test validator, with a tower and under Alpenglow. Moves have a test of their own',
+    real: 'Watching a healthy, a delinquent and an unadmitted validator on its test validator, with a tower and under Alpenglow. Moves are steps of the life cycle',
     recorded: 'Probe, RPC parsers, duty health, tower',
     isBuilt: isAgaveBuilt,
     runsAlone: true,

@@ -31,8 +31,6 @@ const signal = new AbortController().signal;
 
 export interface Machine {
   readonly name: string;
-  /** Its disk: the guard's state, and the client's database and wallet. */
-  readonly home: string;
   driver: Driver;
   readonly proxy: RecordingProxy;
   /** Whether its guard allows signing. */
@@ -43,9 +41,6 @@ export interface Machine {
   readonly powerOn: () => Promise<void>;
 }
 
-/** Set in the guard's file in mode keymanager. */
-export const graffiti = 'moves with the key';
-
 export const zero: EthereumWatermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
 
 /** How many of these duties the starting watermark forbids. */
@@ -55,11 +50,6 @@ export const countBlocked = (floor: EthereumWatermark, duties: readonly Publishe
       ? duty.slot <= floor.slot
       : duty.target <= floor.target || duty.source < floor.source,
   ).length;
-
-export interface Team {
-  readonly indices: readonly number[];
-  readonly machines: readonly [Machine, Machine];
-}
 
 export const buildKeyFile = (indices: readonly number[]): Buffer =>
   Buffer.from(indices.map(interopSecret).join('\n'));
@@ -127,7 +117,6 @@ export const signerMachine = async (
 ): Promise<Machine> => {
   const { proxy, url } = await startProxy(places, name);
   const signerPort = settings.signerPort ?? (await freePort());
-  const home = join(places.net.folder, name);
   const chain = await buildNode(places, { mode: 'signer', signerPort, ...settings });
   const config = buildConfig(places.net, name, chain);
   const newDriver = (): Driver =>
@@ -140,7 +129,6 @@ export const signerMachine = async (
   let end = async (): Promise<void> => undefined;
   const machine: Machine = {
     name,
-    home,
     driver: newDriver(),
     proxy,
     maySign: false,
@@ -254,9 +242,6 @@ export const keymanagerMachine = async (
     ...api,
     restartProves: true,
     keystoreDirs: [join(home, 'wallet', 'direct', 'accounts')],
-    proposers: {
-      default: { feeRecipient: `0x${'ab'.repeat(20)}`, gasLimit: 45_000_000, graffiti },
-    },
   };
   const config = buildConfig(
     places.net,
@@ -275,7 +260,6 @@ export const keymanagerMachine = async (
     });
   const machine: KeymanagerMachine = {
     name,
-    home,
     api,
     driver: newDriver(),
     proxy,
@@ -312,18 +296,13 @@ export const plainMachine = async (
 /** Activates the machine as the guard would. */
 export const open = async (
   machine: Machine,
-  options: { indices: readonly number[]; floor: Watermark; term?: Term; again?: boolean },
+  options: { indices: readonly number[]; floor: Watermark; term?: Term },
 ): Promise<void> => {
   const key = buildKeyFile(options.indices);
   machine.driver.prepare(options.floor, options.term);
   machine.maySign = true;
-  await machine.driver.activate(
-    { key, floor: options.floor, isResumed: options.again ?? false },
-    signal,
-  );
+  await machine.driver.activate({ key, floor: options.floor, isResumed: false }, signal);
   key.fill(0);
-  const { distress } = await machine.driver.health(true, signal);
-  if (distress?.code === 'ProposerNotSet') throw new Error(distress.message);
 };
 
 /** Relinquishes as the guard would. @returns the exact watermark. */

@@ -12,6 +12,7 @@ import { rootfs } from './rootfs.ts';
 /**
  * Real agave nodes under real guards, whose command is the real `agave-validator`. After each event
  * one node must vote, above all earlier votes. The slots that an event cost are only printed.
+ * Baton's own moves and the faults are steps of the life cycle.
  */
 vi.setConfig({ testTimeout: 1_900_000 });
 
@@ -51,25 +52,8 @@ const countStarts = async (scenario: AgaveScenario): Promise<Record<string, numb
   );
 };
 
-test('planned moves restart no client', async () => {
-  expect(await countStarts('planned')).toEqual({
-    script: [0, 0],
-    'hand-over': [1, 0],
-    switchover: [0, 0],
-  });
-});
-
-test('after faults no client starts more often than it must', async () => {
-  expect(await countStarts('faults')).toEqual({
-    'hand-over': [1, 0],
-    'guard restart': [0, 0],
-    'guard kill': [0, 0],
-    'guard stop and start': [0, 0],
-    crash: [1, 0],
-    reboot: [1, 0],
-    // SSM may still deliver the fence command once the machine is back. Rejoin then starts it again.
-    'power cut': [expect.toBeOneOf([1, 2]), 0],
-  });
+test("an operator's own script, with which the manual compares a switchover", async () => {
+  expect(await countStarts('script')).toEqual({ script: [0, 0] });
 });
 
 test('the stake joins a cluster restart, and returns to Baton', async () => {

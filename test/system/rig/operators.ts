@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { armor, Decrypter } from 'age-encryption';
 import { parse } from 'yaml';
 import { homeSite } from '../../../local/aws/sites.ts';
+import type { AccountOptions } from '../../integration/accounts/empty-account.ts';
 import { answerPrompt, type Answers, type Typing } from '../../integration/accounts/terminal.ts';
 import { Guide } from '../../support/guide.ts';
 import { containsSecret, findSecret } from './secrets.ts';
@@ -12,7 +13,7 @@ import type { Workstation } from './workstation.ts';
 
 const limitMs = 1_200_000;
 /** The chain's own files, which are not on the workstation. */
-const chainFolders = /^(chain|site)\//;
+const chainFolders = /^chain\//;
 
 export class Operators {
   readonly guide = Guide.read('docs/guides/protect.md');
@@ -22,9 +23,11 @@ export class Operators {
   /** The id that `baton eject` gave the validator. */
   validator = '';
   readonly #station: Workstation;
+  readonly #log: ((text: string) => void) | undefined;
   #transcript = '';
 
-  constructor(station: Workstation) {
+  constructor(station: Workstation, log?: (text: string) => void) {
+    this.#log = log;
     this.#station = station;
   }
 
@@ -40,13 +43,14 @@ export class Operators {
     const typing = { answer, limitMs, ...(onOutput && { onOutput }) };
     const output = await this.#station.must(line, typing, exitCode);
     this.#transcript += output;
+    this.#log?.(`$ ${line}\n${line.startsWith('sam ') ? '' : output}`);
     return output;
   }
 
   /** Robin, an administrator, types the guide's first two commands, which deploy the stack. */
   async deploy(
     answers: { 'RPC endpoint': string; Validator: string },
-    identityCenter?: 'alone',
+    options: AccountOptions & { readonly usesIdentityCenter?: boolean } = {},
   ): Promise<void> {
     const [eject = '', deploy = ''] = this.guide.step('Deploy the stack').commands;
     await this.type(eject, {
@@ -54,9 +58,8 @@ export class Operators {
     });
     const file = parse(this.#read('validators.yaml')) as { validators: [{ id: string }] };
     this.validator = file.validators[0].id;
-    this.guide.substitute({ 'hub-1': this.validator });
-    await this.#station.startAccount();
-    if (identityCenter) await this.#station.useIdentityCenter(identityCenter);
+    await this.#station.startAccount(options);
+    if (options.usesIdentityCenter) await this.#station.useIdentityCenter('alone');
     this.#station.signIn('robin');
     await this.type(deploy);
   }

@@ -6,14 +6,14 @@ import { clientLog, readFile } from '../hand-over/site.ts';
 import { ValidatorMachine } from '../hand-over/validator-machine.ts';
 import { reportAndExit } from '../isolate.ts';
 import { runClusterRestart } from './cluster-restart.ts';
-import { runFaults, runPlannedMoves, type AgaveRig } from './moves.ts';
+import { runScriptedMoves, type AgaveRig } from './moves.ts';
 import { createAgaveSite, files, formatSettings, Leader, spareFlags } from './site.ts';
 import { startStack } from './stack.ts';
 import { measureEvent, waitForLandedVote, waitForSync, type EventCost } from './votes.ts';
 
 /** The part of agave.rig.test.ts that runs in namespaces of its own. */
 
-const scenarios = { planned: runPlannedMoves, faults: runFaults, restart: runClusterRestart };
+const scenarios = { script: runScriptedMoves, restart: runClusterRestart };
 export type AgaveScenario = keyof typeof scenarios;
 export type EventCosts = Record<string, EventCost[]>;
 
@@ -37,7 +37,11 @@ const machines = [amber, birch];
 const costs: EventCosts = {};
 
 const measure: AgaveRig['measure'] = async (name, voter, event) => {
-  const cost = await measureEvent(machines, voter, event);
+  const cost = await measureEvent(machines, async () => {
+    await event();
+    await waitForLandedVote(voter);
+    return voter;
+  });
   (costs[name] ??= []).push(cost);
   log(`${name}: ${JSON.stringify(cost)}`);
 };

@@ -18,9 +18,9 @@ import {
   type Leader,
 } from './site.ts';
 import type { AgaveStack } from './stack.ts';
-import { waitForLandedVote, waitForSync } from './votes.ts';
+import { waitForSync } from './votes.ts';
 
-/** The hand-over, planned moves and faults. Each begins while amber votes with its own key. */
+/** The hand-over, and moves without Baton. Each begins while amber votes with its own key. */
 
 export interface AgaveRig {
   readonly amber: ValidatorMachine;
@@ -89,45 +89,8 @@ export const protect = async ({ amber, birch, site, stack, measure }: AgaveRig):
   });
 };
 
-export const runPlannedMoves = async (rig: AgaveRig): Promise<void> => {
-  const { amber, birch, stack, measure } = rig;
+export const runScriptedMoves = async ({ amber, birch, measure }: AgaveRig): Promise<void> => {
   for (const to of [birch, amber, birch, amber]) {
     await measure('script', to, () => moveByScript(to === amber ? birch : amber, to));
   }
-  await protect(rig);
-  for (const to of [birch, amber, birch]) {
-    await measure('switchover', to, () => stack.switchOver());
-  }
-};
-
-export const runFaults = async (rig: AgaveRig): Promise<void> => {
-  const { amber, birch, stack, measure } = rig;
-  await protect(rig);
-  // Otherwise Watch would ask for a failover while the holder recovers.
-  await stack.baton('requester', `pause ${validator}`);
-  await measure('guard restart', amber, () => amber.must(`systemctl restart ${guardUnit}`));
-  await measure('guard kill', amber, async () => {
-    const readPid = (): Promise<string> => amber.must(`systemctl show -P MainPID ${guardUnit}`);
-    const killed = await readPid();
-    await amber.must(`kill -9 ${killed}`);
-    await waitFor('the next guard', async () => {
-      const isNew = (await readPid()) !== killed;
-      return isNew && (await amber.sh(`systemctl is-active ${guardUnit}`)).exitCode === 0;
-    });
-  });
-  await measure('guard stop and start', amber, () => stopAndStartGuard(amber));
-  await measure('crash', amber, () => amber.must(`systemctl kill --signal=SIGKILL ${unit}`));
-  await measure('reboot', amber, async () => {
-    await amber.sh('systemctl poweroff');
-    await waitFor('the shutdown', async () => !amber.isUp());
-    await amber.boot();
-  });
-  await stack.baton('requester', `resume ${validator}`);
-  await measure('power cut', birch, async () => {
-    await amber.losePower();
-    await stack.approveFailover();
-    await waitForLandedVote(birch);
-    await amber.boot();
-    await waitForSync(amber);
-  });
 };

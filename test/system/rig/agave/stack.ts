@@ -14,19 +14,17 @@ import { region, stack } from '../../../../local/deployment.ts';
 import { runInShell } from '../../../integration/accounts/terminal.ts';
 import type { ControlPlane } from '../hand-over/control-plane.ts';
 import { validator } from '../hand-over/site.ts';
-import { waitFor } from '../hand-over/wait.ts';
 import type { RigNode } from '../node.ts';
 import { getRpcPort, getRpcUrl, keys, rpcTimeout, timing } from './site.ts';
 
 /** The whole stack on the local cloud, and an operator's terminal. */
 
-export interface AgaveStack extends ControlPlane {
-  /** Moves the key to the standby. */
-  switchOver(): Promise<void>;
+export interface AgaveStack extends Pick<
+  ControlPlane,
+  'getGuardConfig' | 'getEnvironment' | 'enrol'
+> {
   /** Runs `baton` with these arguments. @throws Error if it fails. */
   baton(role: keyof typeof operatorArns, args: string): Promise<void>;
-  /** Approves the next failover that an alert asks for. */
-  approveFailover(): Promise<void>;
   /** Stores validators.yaml, seals the key and starts Watch. */
   prepare(key: string | Buffer): Promise<void>;
 }
@@ -125,14 +123,6 @@ export const startStack = async (
         'custodian',
         'apply validators.yaml --wait --without-recovery --yes --attest "The key was made for this test, and has no other copy."',
       ),
-    switchOver: () => baton('requester', `switchover ${validator}`),
-    approveFailover: async () => {
-      const known = cloud.published.length;
-      const request = await waitFor('a request for approval', async () =>
-        findRequest(JSON.stringify(cloud.published.slice(known))),
-      );
-      await baton('approver', request);
-    },
     prepare: async (key) => {
       const validators = [await describeValidator()];
       writeFileSync(join(dir, 'validators.yaml'), stringify({ version: 1, validators }));

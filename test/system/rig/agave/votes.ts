@@ -36,7 +36,7 @@ export const listVotes = (machine: RigNode): LoggedVote[] =>
     return { node: machine.name, slot, atMs };
   });
 
-export const countStarts = (machine: ValidatorMachine): number =>
+export const countStarts = (machine: RigNode): number =>
   readFile(machine, clientLog).match(/^started$/gm)?.length ?? 0;
 
 export const waitForSync = ({ name }: ValidatorMachine): Promise<boolean> =>
@@ -74,20 +74,20 @@ export const waitForLandedVote = async (machine: ValidatorMachine): Promise<void
   });
 };
 
-/** Runs an event, after which `voter` must vote. */
+/** @param event ends when a vote has landed again, and returns the machine that has cast it. */
 export const measureEvent = async (
-  machines: readonly ValidatorMachine[],
-  voter: ValidatorMachine,
-  event: () => Promise<unknown>,
+  machines: readonly RigNode[],
+  event: () => Promise<RigNode>,
 ): Promise<EventCost> => {
   const listAll = (): LoggedVote[] => machines.flatMap(listVotes).sort((a, b) => a.atMs - b.atMs);
   const known = listAll().length;
   const starts = machines.map(countStarts);
-  const landedGapSlots = await findLandedGap(() => event().then(() => waitForLandedVote(voter)));
+  let voter: NodeName | undefined;
+  const landedGapSlots = await findLandedGap(async () => (voter = (await event()).name));
   const votes = listAll().slice(known - 1);
   const steps = votes.slice(1).map((vote, index) => {
     const last = votes[index] ?? vote;
-    const isInOrder = vote.slot > last.slot && [last.node, voter.name].includes(vote.node);
+    const isInOrder = vote.slot > last.slot && [last.node, voter].includes(vote.node);
     return { isInOrder, gapSlots: vote.slot - last.slot - 1, gapMs: vote.atMs - last.atMs };
   });
   const times = steps.map(({ gapMs }) => gapMs).sort((a, b) => a - b);

@@ -48,7 +48,10 @@ export class ValidatorMachine extends RigNode {
   }
 
   /** Boots it with the client enabled but not yet started. */
-  async setUp(settings: Settings, controlPlane: ControlPlane): Promise<void> {
+  async setUp(
+    settings: Settings,
+    controlPlane: Pick<ControlPlane, 'getGuardConfig' | 'getEnvironment'>,
+  ): Promise<void> {
     const variables = Object.entries(controlPlane.getEnvironment(this.name));
     const chain = this.#site.getGuardChain(this.name);
     const config = { ...controlPlane.getGuardConfig(this.name), chain, unit, paths, timing };

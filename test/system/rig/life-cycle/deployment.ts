@@ -1,17 +1,25 @@
 import { join } from 'node:path';
-import { rows, type Arrangement, type RowName } from '../../../support/life-cycle/rows.ts';
+import {
+  realClients,
+  rows,
+  type Arrangement,
+  type RowName,
+} from '../../../support/life-cycle/rows.ts';
 import { setUpNetwork, type NodeName } from '../net.ts';
 import { Workstation } from '../workstation.ts';
 import { Machine } from './machine.ts';
 import { Operator } from './operator.ts';
 import { rigRows, type RigRow } from './rows.ts';
 import type { SetUp } from './set-up.ts';
+import { Terminal } from './terminal.ts';
 
 /** One row of the life cycle on the rig. */
 export interface Deployment {
   readonly arrangement: Arrangement;
   /** Otherwise the operator types the single commands. */
   readonly usesProtect: boolean;
+  readonly isFake: boolean;
+  readonly terminal: Terminal | undefined;
   readonly row: RigRow;
   readonly station: Workstation;
   readonly operator: Operator;
@@ -27,17 +35,20 @@ export const startDeployment = async (
   options: DeploymentOptions,
   log: (text: string) => void,
 ): Promise<Deployment> => {
-  const { arrangement } = rows[name];
+  const { arrangement, chain } = rows[name];
   const row = rigRows[name];
   setUpNetwork();
   const station = new Workstation();
   await station.open(join(options.installation, 'bin', 'baton'));
   const operator = new Operator(station, log);
-  const setUp = await row.start({ ...options, operator });
+  const setUp = await row.start({ ...options, operator, log });
   const shared = { ...options, binds: setUp.binds, runsContainers: row.runsContainers, log };
   const create = (node: NodeName): Machine => new Machine({ ...shared, name: node });
   const isAlone = arrangement === 'one-node' || arrangement === 'refused';
   const machines = [create('amber'), ...(isAlone ? [] : [create('birch')])] as const;
   const usesProtect = arrangement !== 'active-active' && arrangement !== 'stash';
-  return { arrangement, usesProtect, row, station, operator, setUp, machines };
+  const parts = { station, operator, setUp, machines };
+  const terminal = setUp.terminal && new Terminal(setUp.terminal, parts, log);
+  const isFake = realClients[chain] === null;
+  return { ...parts, arrangement, usesProtect, isFake, terminal, row };
 };

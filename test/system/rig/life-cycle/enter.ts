@@ -20,10 +20,8 @@ const readManual = ({ setUp }: Deployment): Guide => {
   return manual;
 };
 
-export const deploy = async (deployment: Deployment): Promise<void> => {
-  const { usesProtect, row, station, operator, setUp, machines } = deployment;
-  await operator.type(`baton eject . --region ${homeSite.region} --email operator@example.com`);
-  await station.startAccount({ allSchedules: true });
+const startMachines = async (deployment: Deployment): Promise<void> => {
+  const { usesProtect, row, station, setUp, machines } = deployment;
   for (const machine of machines) {
     for (const url of await station.listUrls()) machine.forward(url);
     await machine.boot();
@@ -32,13 +30,25 @@ export const deploy = async (deployment: Deployment): Promise<void> => {
     if (!usesProtect) station.aws.inventory.restartsAgent.add(machine.id);
     await setUp.installClient(machine);
   }
+};
+
+export const deploy = async (deployment: Deployment): Promise<void> => {
+  const { terminal, row, station, operator, setUp } = deployment;
+  if (terminal) {
+    await terminal.deploy();
+    return startMachines(deployment);
+  }
+  await operator.type(`baton eject . --region ${homeSite.region} --email operator@example.com`);
+  await station.startAccount({ allSchedules: true });
+  await startMachines(deployment);
   if (row.usesIdentityCenter) await station.useIdentityCenter('two');
   station.signIn('robin');
   await operator.type('sam deploy');
-  await setUp.writeFiles();
+  await setUp.writeFiles?.();
 };
 
-export const watch = async ({ operator }: Deployment): Promise<void> => {
+export const watch = async ({ terminal, operator }: Deployment): Promise<void> => {
+  if (terminal) return terminal.watch();
   const file = parse(operator.read('validators.yaml')) as { validators: Record<string, unknown>[] };
   const validators = file.validators.map(({ id, chain, vantages }) => ({ id, chain, vantages }));
   operator.write('watched.yaml', stringify({ ...file, validators }));

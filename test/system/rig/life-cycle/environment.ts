@@ -10,6 +10,8 @@ import { matchClient } from './set-up.ts';
 
 /** The life cycle's machines and commands on the rig. */
 
+const selfTest = /^Baton: self-test$|^OK: "baton-self-test-/;
+
 const cause = async (
   { setUp }: Deployment,
   event: MachineEvent,
@@ -31,24 +33,19 @@ const cause = async (
   return machine.type(scripts[event]);
 };
 
-const reboot = async (machine: Machine): Promise<void> => {
-  await machine.sh('systemctl poweroff');
-  await eventually(() => assert(!machine.isUp(), `${machine.name} does not shut down`));
-  await machine.boot();
-};
-
 export const toEnvironment = (deployment: Deployment): Environment => {
-  const { arrangement, usesProtect, station, operator, setUp, machines } = deployment;
+  const { arrangement, usesProtect, terminal, station, operator, setUp, machines } = deployment;
   const { validator } = setUp;
   const [amber, ...standbys] = machines;
   const getMachine = (node: string): Machine =>
     machines.find(({ name }) => name === node) ?? assert.fail(`there is no machine ${node}`);
-  let isProtecting = usesProtect;
+  let isProtecting = usesProtect && !terminal;
   const identity = usesProtect ? `${validator}.identity.txt` : 'identity.txt';
   const environment: Environment = {
     nodes: [amber.name, ...standbys.map(({ name }) => name)],
     eventually,
-    listMessages: () => station.aws.cloud.published,
+    listMessages: () =>
+      station.aws.cloud.published.filter(({ subject }) => !selfTest.test(subject)),
     findSigners: () => setUp.findSigners(machines),
     countConflicts: () => setUp.countConflicts(),
     signTwice: (holder) => setUp.signTwice(getMachine(holder), machines),
@@ -73,7 +70,7 @@ export const toEnvironment = (deployment: Deployment): Environment => {
       if (arrangement !== 'active-active') {
         await operator.type(`baton node remove --all --validator ${validator}`);
       }
-      await Promise.all(machines.map(reboot));
+      await Promise.all(machines.map((machine) => machine.reboot()));
     },
     readStatus: async () => {
       await operator.type('baton status --json >status.json');
@@ -89,7 +86,12 @@ export const toEnvironment = (deployment: Deployment): Environment => {
         meanwhile(),
       ]);
     },
-    approve: (plan) => operator.typeAsApprover(`baton approve ${validator} --plan ${plan}`),
+    approve: async (plan) => {
+      const command = `baton approve ${validator} --plan ${plan}`;
+      if (!terminal) await operator.typeAsApprover(command);
+      // A single operator approves at the prompt of the command that has made the request.
+      else if (!operator.isInCommand) await operator.type(command);
+    },
     readmit: (node) =>
       operator.type(`baton readmit ${validator} ${node} --reason "It is repaired."`),
     setMember: (subcommand, node) => operator.type(`baton gate ${subcommand} ${validator} ${node}`),

@@ -1,8 +1,10 @@
+import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock as clock, randomHex } from '../../../../adapters/os/clock.ts';
 import { forwardPort } from '../net.ts';
 import { RigNode, type RigNodeOptions } from '../node.ts';
+import { eventually } from './eventually.ts';
 
 /** An EC2 instance of the life cycle, with a network of its own, so that it has the guide's ports. */
 
@@ -38,6 +40,12 @@ export class Machine extends RigNode {
     await this.#power?.promise;
     if (this.isUp()) return;
     await (this.#booting ??= super.boot().finally(() => (this.#booting = undefined)));
+  }
+
+  async reboot(): Promise<void> {
+    await this.sh('systemctl poweroff');
+    await eventually(() => assert(!this.isUp(), `${this.name} does not shut down`));
+    await this.boot();
   }
 
   async cutPower(): Promise<void> {

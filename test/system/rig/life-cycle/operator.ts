@@ -21,10 +21,15 @@ export class Operator {
   readonly missingLines: string[] = [];
   readonly #station: Workstation;
   readonly #log: (text: string) => void;
+  #running = 0;
 
   constructor(station: Workstation, log: (text: string) => void) {
     this.#station = station;
     this.#log = log;
+  }
+
+  get isInCommand(): boolean {
+    return this.#running > 0;
   }
 
   /** Confirms every question. @throws Error if the command ends with another exit code. */
@@ -34,7 +39,9 @@ export class Operator {
       /Type (\S+) to (retire it|close its arbiter): $/.exec(prompt)?.[1] ??
       answerPrompt(prompt, answers);
     this.#log(`$ ${line}`);
+    this.#running += 1;
     const output = await this.#station.must(line, { ...options, answer, limitMs }, exitCode);
+    this.#running -= 1;
     if (!/^sam |status --json/.test(line)) this.#log(output);
     return output;
   }

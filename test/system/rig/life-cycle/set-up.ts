@@ -1,7 +1,9 @@
-import type { OwnStepName } from '../../../support/life-cycle/steps.ts';
+import type { Watermark } from '../../../../core/safety/watermark.ts';
+import type { OwnStepName, StepName } from '../../../support/life-cycle/steps.ts';
 import type { NodeName } from '../net.ts';
 import type { Machine } from './machine.ts';
 import type { Operator } from './operator.ts';
+import type { TerminalScript } from './terminal.ts';
 
 /** What differs between the rows of the life cycle: a chain, a client, and their guide's steps. */
 
@@ -11,6 +13,7 @@ export interface SetUpOptions {
   /** The folder in which the package is installed. */
   readonly installation: string;
   readonly operator: Operator;
+  readonly log: (text: string) => void;
 }
 
 /** Judges from the chain and the clients, without asking Baton. */
@@ -26,13 +29,29 @@ export interface StepSite {
   readonly holder: Machine;
   /** Types a command that requests a term in place, and has that approved. */
   readonly typeAndApprove: (line: string) => Promise<unknown>;
+  /** Keeps Baton from asking for a failover, until the holder has recovered from this event. */
+  readonly whilePaused: (event: () => Promise<unknown>) => Promise<void>;
   /** Records a missed target, which does not keep the later steps from running. */
   readonly addFault: (fault: string) => void;
 }
 
+/** A step of only some rows, which moves no key. */
 export interface OwnStep {
   readonly name: OwnStepName;
+  /** By default it comes before the first fault. */
+  readonly before?: StepName;
   readonly make: (site: StepSite) => Promise<unknown>;
+}
+
+export interface ObservedStep {
+  readonly name: StepName | OwnStepName;
+  readonly machines: readonly Machine[];
+  /** The holder when the step begins. */
+  readonly holder: Machine;
+  /** Takes the step. @returns the holder afterwards. */
+  readonly take: () => Promise<Machine>;
+  /** The starting watermark of the present term. */
+  readonly readWatermark: () => Promise<Watermark>;
 }
 
 export interface SetUp extends Witness {
@@ -48,10 +67,13 @@ export interface SetUp extends Witness {
   readonly sealFlags?: string;
   /** Baton can neither compare the key, nor see on the chain that it has fallen silent. */
   readonly isDaemon?: boolean;
-  /** What the operator changes before the first fault. */
   readonly ownSteps?: readonly OwnStep[];
+  /** One operator answers Baton's questions, and gets no files from `writeFiles`. */
+  readonly terminal?: TerminalScript;
+  /** Measures each step from the hand-over until the way back. @returns its faults. */
+  observe?(step: ObservedStep): Promise<string[]>;
   /** Writes validators.yaml and the guards' files, and any key that `sealFlags` names. */
-  writeFiles(): void | Promise<void>;
+  writeFiles?(): void | Promise<void>;
   /** Installs the client as it runs before Baton. Only amber has the key. */
   installClient(machine: Machine): Promise<void>;
   /** What the guide asks for on a machine once it has its guard. */

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
@@ -11,6 +12,7 @@ import { chainAddress, nodeAddress } from '../../net.ts';
 import { machineIds, type Machine } from '../machine.ts';
 import type { Operator } from '../operator.ts';
 import type { SetUp, SetUpOptions, Witness } from '../set-up.ts';
+import type { TerminalScript } from '../terminal.ts';
 import { listCometbftChanges } from './cometbft-changes.ts';
 
 /** docs/guides/cosmos.md, with real CometBFT as one of four validators. */
@@ -61,6 +63,21 @@ const signTwice = async (net: Testnet): Promise<void> => {
   }, commitMs);
 };
 
+const toTerminalScript = (net: Testnet): TerminalScript => {
+  const key = JSON.parse(net.key) as { priv_key: { value: string } };
+  const { value } = key.priv_key;
+  return {
+    usesIdentityCenter: true,
+    vantages: [net.getRpcUrl(1), net.getRpcUrl(2)],
+    query: net.address,
+    limits: { questions: 12, lines: 140 },
+    secrets: [Buffer.from(value, 'base64').subarray(0, 32)],
+    plainKey: net.key,
+    keySearch: `'${value.slice(0, 40)}' /var /etc /root /home /tmp /opt`,
+    checkRecoveryCopy: (text) => assert.deepEqual(JSON.parse(text), key),
+  };
+};
+
 const handBack = async (operator: Operator, holder: Machine, key: string): Promise<void> => {
   const [retire, restore] = Guide.read('docs/operations/keys.md').steps('Back to a plain key file');
   for (const command of retire?.commands.filter((line) => line.startsWith('baton')) ?? []) {
@@ -99,6 +116,7 @@ export const startCometbft = async (
   const net = new Testnet({ dir: join(dir, 'chain'), binary, clock, places });
   await net.prepare({ guarded: false, commitMs, gossipMs: 100 });
   net.startPeers();
+  await net.waitHeight(2, 120_000);
   const guide = Guide.read('docs/guides/cosmos.md');
   guide.substitute({
     'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=': net.publicKey,
@@ -117,6 +135,7 @@ export const startCometbft = async (
   return {
     ...names,
     ...createWitness(net),
+    ...(arrangement === 'standby' && { terminal: toTerminalScript(net) }),
     binds: [[binary, names.program]],
     sealFlags: `--key-file ${keyFile}`,
     ownSteps:

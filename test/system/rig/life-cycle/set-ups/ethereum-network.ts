@@ -65,19 +65,21 @@ export const startEthereumNetwork = async (dir: string, spareKeys = 0) => {
   const beaconUrls = { amber: await recorders.amber.start(), birch: await recorders.birch.start() };
   const site = join(dir, 'site');
   await writeSharedFolder(site, net);
+  const vantages = [net.url, await createProxy('west').start()] as const;
   const guide = Guide.read('docs/guides/ethereum.md');
   guide.substitute({
     [mainnetRoot]: net.genesisValidatorsRoot,
     'slotsPerEpoch: 32': `slotsPerEpoch: ${net.slotsPerEpoch}`,
     'validator --mainnet': 'validator --chain-config-file=/opt/site/config.yml',
-    'https://beacon.east.example.com': net.url,
-    'https://beacon.west.example.com': await createProxy('west').start(),
+    'https://beacon.east.example.com': vantages[0],
+    'https://beacon.west.example.com': vantages[1],
   });
   return {
     net,
     guide,
     recorders,
     beaconUrls,
+    vantages,
     shared: {
       ...createWitness(net, recorders),
       // Its blocks have another graffiti.

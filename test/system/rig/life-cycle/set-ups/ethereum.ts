@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
+import { decryptSecret } from '../../../../../chains/ethereum/keys/keystore.ts';
 import type { Guide } from '../../../../support/guide.ts';
-import { importWallet } from '../../ethereum-files.ts';
+import { interopSecret } from '../../../ethereum/keys.ts';
+import { importWallet, indices } from '../../ethereum-files.ts';
 import type { Machine } from '../machine.ts';
+import type { Operator } from '../operator.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
+import type { TerminalScript } from '../terminal.ts';
 import { feeRecipients, listEthereumChanges } from './ethereum-changes.ts';
+import { listDiskSteps, observeStandby, renewTerm } from './ethereum-moves.ts';
 import { startEthereumNetwork, unpackKeystores } from './ethereum-network.ts';
 
 /** docs/guides/ethereum.md, with Prysm's validator client under its own unit. */
@@ -16,21 +21,38 @@ const headings = {
   wayBack: 'Back to a wallet',
 };
 
-const readFiles = (guide: Guide, mode: 'signer' | 'keymanager') => {
-  const validators = guide.file('validators.yaml');
-  const guard = guide.file('guards/pool-1.json');
-  if (mode === 'signer') return { validators, guard };
-  const file = JSON.parse(guard) as { chain: object };
+const graffiti = 'moves with the key';
+
+const writeKeymanagerFiles = (operator: Operator, guide: Guide): void => {
+  const validators = guide.file('validators.yaml').replace('mode: signer', 'mode: keymanager');
+  operator.write('validators.yaml', `${validators}    timing: ${guide.file('timing')}`);
+  const file = JSON.parse(guide.file('guards/pool-1.json')) as { chain: object };
   const replaced = ['signerPort', 'feeRecipients', 'declareSource'];
   const kept = Object.entries(file.chain).filter(([field]) => !replaced.includes(field));
-  const keymanager: unknown = JSON.parse(guide.file('keymanager'));
-  const timing = guide.file('timing');
+  const keymanager = JSON.parse(guide.file('keymanager')) as { proposers: { default: object } };
+  Object.assign(keymanager.proposers.default, { graffiti, gasLimit: 45_000_000 });
+  const chain = { ...Object.fromEntries(kept), keymanager };
+  operator.write('guards/pool-1.json', JSON.stringify({ ...file, chain }));
+};
+
+const toTerminalScript = (vantages: TerminalScript['vantages']): TerminalScript => {
+  const secrets = indices.map((index) => Buffer.from(interopSecret(index), 'hex'));
   return {
-    validators: `${validators.replace('mode: signer', `mode: ${mode}`)}    timing: ${timing}`,
-    guard: JSON.stringify({
-      ...file,
-      chain: { ...Object.fromEntries(kept), keymanager },
-    }),
+    usesIdentityCenter: false,
+    vantages,
+    query: `0-${indices.length - 1}`,
+    secrets,
+    plainKey: indices.map(interopSecret).join('\n'),
+    keySearch: `'"crypto"' /var/lib /etc /root /home /tmp`,
+    checkRecoveryCopy: async (text) => {
+      const copy = JSON.parse(text) as Record<'keystores' | 'passwords', string[]>;
+      const recovered = await Promise.all(
+        copy.keystores.map((keystore, index) =>
+          decryptSecret(keystore, copy.passwords[index] ?? ''),
+        ),
+      );
+      assert.deepEqual(new Set(recovered), new Set(secrets));
+    },
   };
 };
 
@@ -45,12 +67,14 @@ export const startEthereum = async (
   return {
     ...shared,
     program: '/usr/local/bin/validator',
-    ownSteps: mode === 'signer' ? listEthereumChanges({ ...network, operator }) : [],
-    writeFiles: () => {
-      const { validators, guard } = readFiles(guide, mode);
-      operator.write('validators.yaml', validators);
-      operator.write('guards/pool-1.json', guard);
-    },
+    ...(mode === 'signer'
+      ? { terminal: toTerminalScript(network.vantages) }
+      : { writeFiles: () => writeKeymanagerFiles(operator, guide) }),
+    ownSteps: [
+      ...(mode === 'signer' ? listEthereumChanges({ ...network, operator }) : [renewTerm]),
+      ...listDiskSteps(dir),
+    ],
+    observe: (step) => observeStandby(recorders, step),
     installClient: async (machine) => {
       machine.forward(beaconUrls[machine.name], '3500');
       if (machine.name === 'amber') {
@@ -68,6 +92,10 @@ export const startEthereum = async (
         [...recorders.birch.registered],
         feeRecipients.slice(0, mode === 'signer' ? 2 : 1),
       );
+      const hasGraffiti = recorders.birch.published.some(
+        ({ kind, data }) => kind === 'block' && Buffer.from(data, 'base64').includes(graffiti),
+      );
+      assert.equal(hasGraffiti, mode === 'keymanager', "whether a block has the guard's graffiti");
       await operator.follow(guide.step(headings.wayBack));
       unpackKeystores(holder, '/var/lib/prysm/restore', recovered);
       holder.write('/var/lib/prysm/restore/state.json', operator.read('state.json'));

@@ -6,6 +6,7 @@ import { machineIds, type Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
 import { findOther, startTwin } from '../twin.ts';
 import { startAgaveCluster } from './solana-cluster.ts';
+import { listRestarts, observeStarts } from './solana-restarts.ts';
 
 /** The guide's section on Solana, with real agave. */
 
@@ -17,7 +18,7 @@ const spareFlags = `--identity ${spareFile}`;
 const voterFile = '/home/sol/voter.json';
 
 export const startSolana = async (options: SetUpOptions): Promise<SetUp> => {
-  const { operator } = options;
+  const { operator, log } = options;
   const cluster = await startAgaveCluster(options);
   const { identity, voter, vantages } = cluster;
   /** @returns the flags that load them. */
@@ -40,15 +41,14 @@ export const startSolana = async (options: SetUpOptions): Promise<SetUp> => {
   const formatUnit = (machine: Machine, flags: string): string =>
     cluster.adaptUnit(guide.file(unitFile), machine).replace(spareFlags, flags);
   const configure = async (machine: Machine, flags = spareFlags): Promise<void> => {
-    machine.write(
-      unitFile,
-formatUnit(machine, flags)
-    );
+    machine.write(unitFile, formatUnit(machine, flags));
     await machine.type('chown sol: /home/sol /home/sol/*; systemctl daemon-reload');
   };
   return {
     ...names,
     ...cluster,
+    ownSteps: listRestarts(identity.address),
+    observe: (step) => observeStarts(step, log),
     writeFiles: () => {
       operator.write('validators.yaml', guide.file('validators.yaml'));
       for (const [name, { address }] of Object.entries(spares)) {
