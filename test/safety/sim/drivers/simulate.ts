@@ -71,15 +71,19 @@ export const settle = async (deployment: Deployment): Promise<boolean> => {
   const fromMs = deployment.nowMs;
   const since = (atMs: number): number => deployment.nowMs - Math.max(atMs, deployment.busyUntilMs);
   let troubledMs = fromMs;
+  let unwellMs = fromMs;
   let unexcusedMs = fromMs;
   while (since(troubledMs) < calmMs) {
     await advance(world, stepMs);
     if (world.checker.isUnsafe) return false;
     const isWell = deployment.findProblem() === null;
+    if (!isWell) unwellMs = deployment.nowMs;
     if (!isWell || world.states.running) troubledMs = deployment.nowMs;
     if (isWell || !findExemption(deployment) || !hasAlerted(deployment)) {
       unexcusedMs = deployment.nowMs;
     }
+    // A validator that flaps is well for a moment, and must not pass because time ran out just then.
+    if (isWell && since(unwellMs) < calmMs) continue;
     if (since(unexcusedMs) > pagedMs || since(fromMs) > giveUpMs) return isWell;
   }
   return true;
