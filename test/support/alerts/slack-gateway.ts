@@ -5,6 +5,7 @@ import { Slack } from '../../../adapters/aws/messaging/slack.ts';
 import { SlackParameter } from '../../../adapters/aws/secrets/slack-settings.ts';
 import { SlackThreads } from '../../../adapters/aws/stores/slack-threads.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
+import type { Clock } from '../../../core/safety/time.ts';
 import { slack as contract } from '../../../functions/contract.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
 import { createHttpHandler } from '../../../functions/middleware/http.ts';
@@ -64,7 +65,16 @@ export class SlackGateway {
   }
 
   async start(records: readonly ApprovalRecord[]): Promise<void> {
-    const clock = { ...systemClock, epochMs: () => this.#nowMs, timeout: this.timeouts.timeout };
+    const clock: Clock = {
+      ...systemClock,
+      epochMs: () => this.#nowMs,
+      timeout: this.timeouts.timeout,
+      // A pause takes no time, but ends each timeout that it would have outlasted.
+      sleep: async (length, signal) => {
+        this.timeouts.expire({ shorterThanMs: length });
+        signal?.throwIfAborted();
+      },
+    };
     await this.fakeSlack.start();
     this.#dynamo = await startDynamo('baton');
     const credentials = { accessKeyId: 'AKLOCAL', secretAccessKey: 'local' };
