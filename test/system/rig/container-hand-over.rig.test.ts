@@ -77,6 +77,12 @@ const expectInventory = (name: string, state: string) =>
   expect
     .poll(async () => (await readKeyFiles(name))?.inventory, waiting)
     .toEqual(expect.objectContaining({ state }));
+const expectRefusedStart = async (name: string, keyFile: string) => {
+  await expect
+    .poll(() => sh(`journalctl -o cat -n 6 -u baton-start-check@${name}`), waiting)
+    .toContain(keyFile);
+  expect(await sh(`systemctl show -P ActiveState ${name}`)).toMatch(/^(inactive|failed)$/);
+};
 const findVolume = (runtime: string, name: string) =>
   sh(`${runtime} volume inspect --format '{{.Mountpoint}}' ${name}_data`);
 const describeFiles = (paths: string) =>
@@ -180,6 +186,7 @@ ExecStart=/usr/bin/docker compose -p env-file up -d\nExecStop=/usr/bin/docker co
     // Only a Compose project leads Baton to this folder.
     if (runtime === 'podman') await sh(`rm -r ${folder}/.eth`);
     volume = await findVolume(runtime, name);
+    await sh(`tar -C ${volume} -czf /root/${name}.tgz direct password.txt`);
     await define(name, `WorkingDirectory=${folder}\n${service}`, {
       ...{ kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: chainRoot },
       ...{ beacon: 'http://127.0.0.1:5052', signerPort: 7_450, clientUid },
@@ -266,6 +273,23 @@ ExecStart=/usr/bin/docker compose -p env-file up -d\nExecStop=/usr/bin/docker co
     expect(await sh(`grep -rl '"crypto"' ${folder} ${volume} || true`)).toBe('');
   });
 
+  test('a client whose wallet has come back does not start until the next hand-over', async () => {
+    await sh(`systemctl restart ${name}`);
+    await expect.poll(readClient, waiting).toContain(signerFlags);
+    await sh(`systemctl stop ${name}; ${runtime} ps -q | xargs -r ${runtime} stop`);
+    // A guard that saw the files first would block the start itself.
+    await sh(`systemctl kill --kill-who=main --signal=SIGSTOP baton-guard@${name}
+      tar -C ${volume} -xzf /root/${name}.tgz
+      sed -i 's|^VC_EXTRAS=.*|VC_EXTRAS=|' ${folder}/${edited}
+      systemctl start ${name} || true
+      systemctl kill --kill-who=main --signal=SIGCONT baton-guard@${name} || true`);
+    await expectRefusedStart(name, `${volume}/direct/accounts/all-accounts.keystore.json`);
+    expect(await readClient()).toBe('');
+    await sh(`sed -i 's|^VC_EXTRAS=|&${signerFlags}|' ${folder}/${edited}`);
+    await sh(toCommand(name, '--hand-over'));
+    await expect.poll(readClient, waiting).toContain(signerFlags);
+  });
+
   test('the way back restores every file, and raises the slashing protection', async () => {
     await sh(toCommand(name, `--hand-back --state ${folder}/state.json`));
     expect(await describeSetup()).toBe(original);
@@ -289,12 +313,17 @@ describe('CometBFT, with its home in a volume', () => {
     describeFiles(`${volume}/config/config.toml ${volume}/config/priv_validator_key.json`);
   const readHeight = async () =>
     Number(await sh(`grep height ${volume}/data/priv_validator_state.json | tr -cd 0-9`));
+  const expectRunning = async () =>
+    expect
+      .poll(() => sh(`busybox wget -qO- ${rpc}/status || true`), waiting)
+      .toContain('validator_info');
   const expectSigning = async () =>
     expect.poll(readHeight, waiting).toBeGreaterThan(await readHeight());
 
   beforeAll(async () => {
     await sh(`${run} localhost/client cometbft init --home /data`);
     volume = await findVolume('docker', name);
+    await sh(`tar -C ${volume} -czf /root/${name}.tgz config`);
     const genesis = JSON.parse(await sh(`cat ${volume}/config/genesis.json`)) as {
       chain_id: string;
       validators: [{ pub_key: { value: string } }];
@@ -338,9 +367,21 @@ describe('CometBFT, with its home in a volume', () => {
     await sh(`install -d -m 0750 -o ${clientUid} /run/comet`);
     await sh(toCommand(name, `--hand-over --home ${volume}`));
     await expectInventory(name, 'none');
-    await expect
-      .poll(() => sh(`busybox wget -qO- ${rpc}/status || true`), waiting)
-      .toContain('validator_info');
+    await expectRunning();
+  });
+
+  test('a node whose key has come back does not start, even without its guard', async () => {
+    const release = `/opt/baton/${name}`;
+    const height = await readHeight();
+    await sh(`systemctl mask --now baton-guard@${name}; tar -C ${volume} -xzf /root/${name}.tgz`);
+    for (const damage of ['true', `mv ${release} /root/release`]) {
+      await sh(`${damage}; ! systemctl restart ${name}`);
+      await expectRefusedStart(name, `${volume}/config/priv_validator_key.json`);
+      expect([await sh('docker ps -q'), await readHeight()]).toEqual(['', height]);
+    }
+    await sh(`mv /root/release ${release}; systemctl unmask baton-guard@${name}`);
+    await sh(toCommand(name, '--hand-over'));
+    await expectRunning();
   });
 
   test('after the way back, the node signs with its key file', async () => {
