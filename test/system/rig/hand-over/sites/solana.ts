@@ -29,7 +29,7 @@ exec agave-validator \\
     ${keyFlags} \\
     --vote-account /home/sol/vote-account.json \\
     --ledger "$LEDGER" \\
-    --rpc-port 8899 --private-rpc --full-rpc-api
+    --rpc-port 8899 --private-rpc --full-rpc-api --no-xdp
 `;
 
 export const createSolanaSite = async ({ fakeClient }: SiteOptions): Promise<Site> => {
