@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from '../../../../adapters/aws/fencing/ssm-command.ts';
 import { readmit } from '../../../../cli/commands/readmit/readmit.ts';
@@ -18,6 +18,7 @@ import { validator } from '../enrolment.ts';
 import { approverArns, jo, robin, toCaller } from '../operators.ts';
 import { advance } from '../unattended.ts';
 import type { ClientMachine } from './client-machine.ts';
+import { ClientProcess } from './client-process.ts';
 import type { Deployment } from './deployment.ts';
 
 /** The life cycle's machines and commands in the simulator. The installer is a model here. */
@@ -107,6 +108,21 @@ export class SimEnvironment implements Environment {
 
   async countConflicts(): Promise<number> {
     return this.#deployment.network.countConflicts();
+  }
+
+  async signTwice(holder: string): Promise<void> {
+    const { world, network, model, folder } = this.#deployment;
+    const name = 'twin';
+    const home = join(folder, name);
+    mkdirSync(home);
+    if (model.hasDistinctKeys) cpSync(join(folder, holder), home, { recursive: true });
+    const ignore = (): null => null;
+    const site = { name, home, keyDir: home, hasOwnKey: true, callGuard: ignore, onSigned: ignore };
+    new ClientProcess({
+      after: (lengthMs, action) => world.scheduler.after(lengthMs, name, action),
+      log: (message) => world.log(`The second client ${message}.`),
+      createClient: (process) => network.createClient({ ...site, process }),
+    }).start(ignore, ignore);
   }
 
   async cause(event: MachineEvent, node: string): Promise<void> {

@@ -6,7 +6,7 @@ import {
   getAttemptDowntimeMs,
 } from '../../../../core/view/downtime.ts';
 import { actions, runStep, strike } from '../../../support/life-cycle/actions.ts';
-import { checkOutcome } from '../../../support/life-cycle/check.ts';
+import { checkOutcome, runControl } from '../../../support/life-cycle/check.ts';
 import { beginLife, listNewMessages, type Life } from '../../../support/life-cycle/life.ts';
 import { rows, type Arrangement, type RowName } from '../../../support/life-cycle/rows.ts';
 import { listSteps, type StepName } from '../../../support/life-cycle/steps.ts';
@@ -121,6 +121,7 @@ test.each([
     const isMeasured =
       arrangement !== 'active-active' && !getChain({ id, chain: model }).countsWork;
     expect(downtimes > 0).toBe(isMeasured);
+    await runControl(run.life);
   }),
 );
 
