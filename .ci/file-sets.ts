@@ -1,9 +1,16 @@
 import { sourceFolders } from '../infra/build/freshness.ts';
 import { projects } from '../vitest.config.ts';
-import type { FileSet } from './inputs.ts';
 import { recordFile } from './record.ts';
 
 /** What the parts declare as their inputs. Each file that these files name counts too. */
+
+export interface FileSet {
+  /** Globs. Without them, every file. */
+  readonly include?: readonly string[] | undefined;
+  readonly exclude?: readonly string[] | undefined;
+  /** The part reads these files without running them, so what they name does not count. */
+  readonly isText?: boolean;
+}
 
 const testsAndPages = ['**/*.test.ts', '**/__snapshots__/**', '**/*.md'];
 

@@ -2,18 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, matchesGlob } from 'node:path';
+import type { FileSet } from './file-sets.ts';
 import type { CiPart } from './parts.ts';
 import { recordFile, selectClientLines } from './record.ts';
 
 /** The files that a part's result depends on, and their hash. */
-
-export interface FileSet {
-  /** Globs. Without them, every file. */
-  readonly include?: readonly string[] | undefined;
-  readonly exclude?: readonly string[] | undefined;
-  /** The part reads these files without running them, so what they name does not count. */
-  readonly isText?: boolean;
-}
 
 /** They decide which programs a job runs, and whether it has passed. */
 const sharedFiles = ['package.json', 'package-lock.json', '.npmrc', '.ci/run', '.ci/job.ts'];

@@ -7,8 +7,15 @@ import { plants } from '../test/safety/sim/active-active/bugs.ts';
 import { driverNames } from '../test/safety/sim/drivers/models.ts';
 import { rowNames, rows, type Row } from '../test/support/life-cycle/rows.ts';
 import { networks } from '../test/system/watch/networks.ts';
-import { allCode, files, product, productData, testData, testsOf } from './file-sets.ts';
-import type { FileSet } from './inputs.ts';
+import {
+  allCode,
+  files,
+  product,
+  productData,
+  testData,
+  testsOf,
+  type FileSet,
+} from './file-sets.ts';
 import type { CiNeed } from './install.ts';
 import type { CiJob } from './job.ts';
 import type { JobGroup } from './runner.ts';
