@@ -17,11 +17,11 @@ const readState = () => getState(fuzz, new Tree(cwd), readRecord(cwd).get('fuzz'
 
 beforeEach(() => {
   cwd = tempDirForTest('ci-');
-  sh(`git init -q; mkdir -p .ci core docs test/safety/fuzz test/support
+  sh(`git init -q; mkdir -p .ci core notes test/safety/fuzz test/support
     printf 'calls\\nnpm\\n.cache\\n' >.gitignore
     echo "import '../../support/a.ts';" >test/safety/fuzz/run.ts
-    echo "spawn(join(dir, 'b.ts')); read('docs/read.md'); fix('docs/named.md');" >test/support/a.ts
-    touch package-lock.json core/rule.ts test/support/b.ts test/support/c.ts docs/read.md docs/named.md`);
+    echo "spawn(join(dir, 'b.ts')); read('notes/read.md'); fix('notes/named.md');" >test/support/a.ts
+    touch package-lock.json core/rule.ts test/support/b.ts test/support/c.ts notes/read.md notes/named.md`);
   commit();
 });
 
@@ -34,10 +34,10 @@ test('a pass counts until one of its inputs changes', () => {
   });
   commit();
   for (const [change, state] of [
-    ['echo >docs/named.md', 'current'],
+    ['echo >notes/named.md', 'current'],
     ['echo >test/support/c.ts', 'current'],
     ['echo >core/rule.test.ts', 'current'],
-    ['echo >docs/read.md', 'stale'],
+    ['echo >notes/read.md', 'stale'],
     ['echo >test/support/b.ts', 'stale'],
     ['echo >package-lock.json', 'stale'],
     ['echo >core/new.ts', 'stale'],
