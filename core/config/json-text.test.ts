@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import * as z from 'zod';
 import { errorNamed, wording } from '../../test/support/message-matchers.ts';
@@ -46,9 +46,9 @@ test.each(['['.repeat(100_000), `${'['.repeat(100_000)}${']'.repeat(100_000)}`])
   },
 );
 
-test('the scanner finds a position for exactly the texts that JSON.parse refuses', () => {
+test('the scanner finds a position for exactly the texts that JSON.parse refuses', async () => {
   const edits = fc.constantFrom(...'{}[]",:\\\n0-.eut '.split(''), '');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json({ maxDepth: 3 }), fc.nat(), edits, (json, at, edit) => {
       const index = at % json.length;
       const text = `${json.slice(0, index)}${edit}${json.slice(index + 1)}`;

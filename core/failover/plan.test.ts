@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, run } from '../../test/support/core.ts';
 import { canonicalJson, hashJson } from '../canonical.ts';
@@ -18,8 +18,8 @@ describe('canonical JSON', () => {
   ])('of %j', (value, expected) => {
     expect(canonicalJson(value)).toBe(expected);
   });
-  test('is equivalent JSON, independent of the order of the fields', () => {
-    fc.assert(
+  test('is equivalent JSON, independent of the order of the fields', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (value) => {
         const text = canonicalJson(value);
         expect(JSON.parse(text)).toEqual(JSON.parse(JSON.stringify(value)));

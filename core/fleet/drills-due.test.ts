@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   amber,
@@ -222,9 +222,9 @@ describe('no drill starts', () => {
   });
 });
 
-test('the same input gives the same names, and the two legs never share one', () => {
+test('the same input gives the same names, and the two legs never share one', async () => {
   const arbitrary = fc.record({ moved: fc.nat(100), isAway: fc.boolean(), minute: fc.nat(1_439) });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(arbitrary, { minLength: 1, maxLength: 4 }),
       fc.nat(1_439),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeConfig, makeLease, makeReport } from '../../test/support/core.ts';
 import type { NodeId } from '../safety/ids.ts';
@@ -163,8 +163,8 @@ const signersIn = (polls: readonly ReportSnapshot[]): readonly NodeId[] =>
   ).signers;
 
 describe('a handover', () => {
-  test('is never mistaken for two signers, in any interleaving with the survey', () => {
-    fc.assert(
+  test('is never mistaken for two signers, in any interleaving with the survey', async () => {
+    await fc.assert(
       fc.property(handOver, (options) => {
         expect(signersIn(pollsFor(options))).toEqual([]);
       }),
@@ -172,21 +172,21 @@ describe('a handover', () => {
     );
   });
   // The model must be able to produce the false alarm that the rule prevents.
-  test.each([1, 2, 3])('would be mistaken for two signers with %i polls', (count) => {
-    const fewer = fc.check(
+  test.each([1, 2, 3])('would be mistaken for two signers with %i polls', async (count) => {
+    const fewer = fc.assert(
       fc.property(
         sudden,
         (options) => findContinuousSigners(nodes, pollsFor(options).slice(0, count)).length < 2,
       ),
       { numRuns: 100_000, seed: 1, endOnFailure: true },
     );
-    expect(fewer.failed).toBe(true);
+    await expect(fewer).rejects.toThrow('Counterexample');
   });
 });
 
-test('two nodes that really sign concurrently are found by one survey', () => {
+test('two nodes that really sign concurrently are found by one survey', async () => {
   const quick = fc.record({ gaps: some(2_000, 4_500), delays: some(0, 400) });
-  fc.assert(
+  await fc.assert(
     fc.property(
       quick,
       quick,

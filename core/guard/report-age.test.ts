@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { amber, birch, makeReport } from '../../test/support/core.ts';
 import {
@@ -8,9 +8,9 @@ import {
   type ReportNotes,
 } from './report-age.ts';
 
-test('the true age is within the bounds, for any order of reports and reads', () => {
+test('the true age is within the bounds, for any order of reports and reads', async () => {
   const step = fc.tuple(fc.constantFrom('guard', 'watch', 'survey'), fc.nat(90_000));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const notes: Record<string, ReportNotes> = {};
       let [nowMs, writtenMs, report] = [0, 0, makeReport()];

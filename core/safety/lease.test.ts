@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   amber,
@@ -127,7 +127,7 @@ test('an item with an unknown field is not a lease', () => {
   expect(lease.safeParse({ ...makeLease(), ttl: 1 }).success).toBe(false);
 });
 
-test('delayed and duplicated writes of two executions preserve the invariants', () => {
+test('delayed and duplicated writes of two executions preserve the invariants', async () => {
   const moves = fc.array(
     fc.record({
       who: fc.constantFrom('one', 'two'),
@@ -136,7 +136,7 @@ test('delayed and duplicated writes of two executions preserve the invariants', 
     }),
     { maxLength: 40 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(moves, (list) => {
       let now = makeLease();
       const sent: LeaseWrite[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   amber,
@@ -263,8 +263,8 @@ describe("the holder's deadline", () => {
     const idle = createHoldState(amber, { relinquished: 0, highestTermSeen: 1 });
     expect(onPromises(idle, round, timing, at(11_000))).toBe(idle);
   });
-  test("a promise outlasts the holder's reliance on it, for any drift of the two clocks", () => {
-    fc.assert(
+  test("a promise outlasts the holder's reliance on it, for any drift of the two clocks", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 60_000 }),
         fc.double({ min: 0, max: 0.2, noNaN: true }),

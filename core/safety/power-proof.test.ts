@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   amber,
@@ -269,7 +269,7 @@ describe('a machine that was reported off before its power was cut', () => {
   });
 });
 
-test('no state other than Off and off is proof', () => {
+test('no state other than Off and off is proof', async () => {
   const states = fc.oneof(
     fc.string(),
     fc.constantFrom(
@@ -287,7 +287,7 @@ test('no state other than Off and off is proof', () => {
       '',
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(states, fc.boolean(), (state, ordered) => {
       expect(prove({ ...redfishReading, state }, { ordered }).outcome === 'proof').toBe(
         ordered && state === 'Off',

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   amber,
@@ -136,7 +136,7 @@ test('an expired deadline closes the gate and relinquishes nothing', () => {
 });
 
 /** Two guards and one lease, with delayed responses in any order. */
-test('two guards may never sign at the same time, with relinquished and lapsed as evidence', () => {
+test('two guards may never sign at the same time, with relinquished and lapsed as evidence', async () => {
   const move = fc.oneof(
     {
       weight: 4,
@@ -162,7 +162,7 @@ test('two guards may never sign at the same time, with relinquished and lapsed a
       }),
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(move, { maxLength: 120 }), (moves) => {
       const world = {
         nowMs: 0,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeLease, makeReport, t } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
@@ -225,8 +225,8 @@ describe('the writer', () => {
   });
 });
 
-test('of two clones that share the id and every counter, one is refused once both have written', () => {
-  fc.assert(
+test('of two clones that share the id and every counter, one is refused once both have written', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ who: fc.nat(1), heard: fc.boolean() }), { minLength: 1, maxLength: 40 }),
       (writes) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { at } from '../../test/support/core.ts';
 import { errorNamed } from '../../test/support/message-matchers.ts';
@@ -44,9 +44,9 @@ test('watermarks of two kinds have no order', () => {
   );
 });
 
-test('the order is total and lexicographic', () => {
+test('the order is total and lexicographic', async () => {
   const digits = fc.tuple(fc.nat(3), fc.nat(3), fc.nat(3));
-  fc.assert(
+  await fc.assert(
     fc.property(digits, digits, (a, b) => {
       const expected = Math.sign(Number(a.join('')) - Number(b.join('')));
       expect(compareWatermarks(at(...a), at(...b))).toBe(expected);
@@ -167,9 +167,9 @@ describe('the last duty that a fenced node may have signed', () => {
       } as const;
       expect(findLastPossibleDuty(exact)).toEqual(slot(7));
     });
-    test('the estimate is above everything that a correct node has seen, or unknown', () => {
+    test('the estimate is above everything that a correct node has seen, or unknown', async () => {
       const height = fc.nat({ max: 1_000 });
-      fc.assert(
+      await fc.assert(
         fc.property(
           height,
           height,
@@ -234,7 +234,7 @@ describe('checkDuty', () => {
   ] as const)('%s', (_, last, startingWatermark, next, expected) => {
     expect(checkDuty({ last, startingWatermark, duty: next })).toBe(expected);
   });
-  test('two different contents are never signed for one watermark', () => {
+  test('two different contents are never signed for one watermark', async () => {
     const duties = fc.array(
       fc.record({
         h: fc.integer({ min: 1, max: 3 }),
@@ -244,7 +244,7 @@ describe('checkDuty', () => {
       }),
       { maxLength: 60 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(duties, (list) => {
         const signed = new Map<string, string>();
         let last: LastDuty | null = null;
@@ -401,8 +401,8 @@ describe('Ethereum: slot, source and target are compared separately', () => {
       findLastPossibleDuty({ duty: eth, evidence: { watermark: slot(7) }, head: 62, margin: 2 }),
     ).toEqual(ethereumWatermark(64, 2, 3));
   });
-  test('no duty up to that slot is above the estimate, for any epochs', () => {
-    fc.assert(
+  test('no duty up to that slot is above the estimate, for any epochs', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(10_000),
         fc.integer({ min: 1, max: 64 }),

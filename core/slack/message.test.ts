@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { alex, makeApproval, run, sam } from '../../test/support/core.ts';
 import { blocks as asSlackTakesThem } from '../../test/support/alerts/slack.ts';
@@ -276,8 +276,8 @@ describe('untrusted text', () => {
     expect(escapeSlackText('a😀b', 4)).toBe('a😀…');
     expect(escapeSlackText('a😀b', 3)).toBe('a…');
   });
-  test('never starts markup, adds a line or exceeds the limit', () => {
-    fc.assert(
+  test('never starts markup, adds a line or exceeds the limit', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'binary', maxLength: 400 }),
         fc.integer({ min: 1, max: 300 }),
@@ -294,14 +294,14 @@ describe('untrusted text', () => {
   });
 });
 
-test("the message for any record is within Slack's limits, and never contains the token", () => {
+test("the message for any record is within Slack's limits, and never contains the token", async () => {
   const text = fc.string({ unit: 'binary', maxLength: 2_000 });
   const decision = fc.record({
     by: text.filter(({ length }) => length > 0),
     answer: fc.constantFrom('approve' as const, 'deny' as const),
     atMs: fc.nat(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.record({
         sentence: text,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   toFormBody,
@@ -46,8 +46,8 @@ describe('a signature', () => {
     const request = { timestamp: '1531420618', signature, body: bytes(example) };
     expect(isFromSlack(request, { secrets: [signingSecret], nowMs: 1_531_420_618_000 })).toBe(true);
   });
-  test('covers the raw bytes, whatever they encode', () => {
-    fc.assert(
+  test('covers the raw bytes, whatever they encode', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array(),
         fc.string(),

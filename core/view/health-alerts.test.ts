@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { makeConfig, v } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
@@ -208,7 +208,7 @@ describe('an outage', () => {
     expect(notices).toMatchObject([{ page: 'f' }, penalty, penalty]);
   });
 
-  test('is never left open, and never silent about a stop, in any order of conditions', () => {
+  test('is never left open, and never silent about a stop, in any order of conditions', async () => {
     const types = [
       'NotSigning',
       'MissingDuties',
@@ -223,7 +223,7 @@ describe('an outage', () => {
       [...new Map(run(steps).notices.map((notice) => [notice.page, notice])).values()].filter(
         ({ over }) => !over,
       );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 20, size: 'max' }), (changes) => {
         const steps = changes.map(([type, level], index) => at(index * 40, { [type]: level }));
         const stopped = listOpen([...steps, at(900, { NotSigning: critical })]);

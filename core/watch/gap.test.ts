@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { followGap, measureEnded, measureSoFar, type Gap, type GapRound } from './gap.ts';
 
@@ -46,7 +46,7 @@ const measure = (gap: Gap | undefined, confirmedMs?: number) =>
 const near = (expectedMs: number, blockMs: number): unknown =>
   expect.toSatisfy((actual) => actual !== null && Math.abs(actual - expectedMs) <= 2 * blockMs);
 
-test('a figure is within two duties of the chain, at any pace, or there is none', () => {
+test('a figure is within two duties of the chain, at any pace, or there is none', async () => {
   const runs = fc.record({
     blockMs: fc.constantFrom(400, 600, 1_000, 2_500, 6_000, 12_000),
     probeMs: fc.constantFrom(500, 2_000, 5_000),
@@ -56,7 +56,7 @@ test('a figure is within two duties of the chain, at any pace, or there is none'
     verifyDelayMs: fc.option(fc.integer({ min: 0, max: 500 }), { nil: undefined }),
   });
   let figures = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(runs, ({ missed, verifyDelayMs, ...run }) => {
       const { blockMs, landingBlocks } = run;
       const shownMs = (40 + missed + landingBlocks) * blockMs;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { validatorId } from '../safety/ids.ts';
@@ -90,9 +90,9 @@ describe('pickShard', () => {
       expect(Math.abs(moved.length * (count + 1) - 10_000)).toBeLessThan(600);
     }
   });
-  test('picks a live watcher, regardless of their order and of another one leaving', () => {
+  test('picks a live watcher, regardless of their order and of another one leaving', async () => {
     const shards = fc.uniqueArray(fc.integer({ min: 0, max: 99 }), { minLength: 2, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(shards, fc.constantFrom(...fleet), (live, item) => {
         const found = pickShard(item, live);
         expect(live).toContain(found);
@@ -222,8 +222,8 @@ describe('the shard plan', () => {
       'c3-50': 2,
     });
   });
-  test('exactly one live watcher probes each validator, even one that is not in the plan', () => {
-    fc.assert(
+  test('exactly one live watcher probes each validator, even one that is not in the plan', async () => {
+    await fc.assert(
       fc.property(shared, ([{ asking: members, plan }, live]) => {
         for (const { validator } of [...members, { validator: validatorId.parse('unknown') }]) {
           expect(live).toContain(plannedShard(plan, validator, live));
@@ -233,8 +233,8 @@ describe('the shard plan', () => {
       { numRuns: 30 },
     );
   });
-  test('while all are alive, their loads differ by no more than the heaviest group', () => {
-    fc.assert(
+  test('while all are alive, their loads differ by no more than the heaviest group', async () => {
+    await fc.assert(
       fc.property(shared, ([{ asking: members, plan, shards }]) => {
         const loads = upTo(shards).map((shard) => {
           const own = members.filter(
@@ -250,8 +250,8 @@ describe('the shard plan', () => {
       { numRuns: 30 },
     );
   });
-  test('a group shares one key and has at most 100 validators, and an unknown key is alone', () => {
-    fc.assert(
+  test('a group shares one key and has at most 100 validators, and an unknown key is alone', async () => {
+    await fc.assert(
       fc.property(anyFleet, (members) => {
         const { assignments: places } = planShards(members, 3);
         const keysByGroup = new Map<string, (string | null)[]>();
@@ -267,8 +267,8 @@ describe('the shard plan', () => {
       { numRuns: 5 },
     );
   });
-  test("watchers that disagree on liveness leave no validator out, and only a failed watcher's validators move", () => {
-    fc.assert(
+  test("watchers that disagree on liveness leave no validator out, and only a failed watcher's validators move", async () => {
+    await fc.assert(
       fc.property(shared, ([{ asking: members, plan }, live, fewer]) => {
         const rest = live.filter((shard) => fewer.includes(shard));
         for (const { validator } of members) {

@@ -35,8 +35,14 @@ const listAssets = (): string[] => [
   }).filter((path) => statSync(join(root, path)).isFile()),
 ];
 
-const readJson = (path: string): Record<string, object> =>
-  JSON.parse(readFileSync(join(root, path), 'utf8')) as Record<string, object>;
+/** Programs index a map by any string, which a type with only its known keys would forbid. */
+const keepMapsOpen = (_key: string, value: unknown): unknown => {
+  if (typeof value !== 'object' || value === null || !('propertyNames' in value)) return value;
+  return { ...value, propertyNames: undefined, required: undefined };
+};
+
+const readSchema = (path: string): Record<string, object> =>
+  JSON.parse(readFileSync(join(root, path), 'utf8'), keepMapsOpen) as Record<string, object>;
 
 const write = (path: string, text: string): void => {
   mkdirSync(dirname(join(out, path)), { recursive: true });
@@ -53,7 +59,7 @@ const requireNodes = (schema: object): object => {
 /** Types for programs that write validators.yaml or read `--json`. */
 const compileTypes = async (): Promise<void> => {
   const options = { bannerComment: '', ignoreMinAndMaxItems: true };
-  const properties = readJson('docs/cli.schema.json')['properties'] ?? {};
+  const properties = readSchema('docs/cli.schema.json')['properties'] ?? {};
   const outputs = {
     type: 'object',
     properties,
@@ -61,8 +67,8 @@ const compileTypes = async (): Promise<void> => {
     additionalProperties: false,
   };
   const schemas: Record<string, object> = {
-    ValidatorsFile: requireNodes(readJson('docs/validators.schema.json')),
-    AnyValidatorsFile: readJson('docs/validators.schema.json'),
+    ValidatorsFile: requireNodes(readSchema('docs/validators.schema.json')),
+    AnyValidatorsFile: readSchema('docs/validators.schema.json'),
     JsonOutput: outputs,
   };
   const types = await Promise.all(

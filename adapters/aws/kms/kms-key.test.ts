@@ -1,5 +1,5 @@
 import { KMSClient } from '@aws-sdk/client-kms';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, expect, test, vi } from 'vitest';
 import { kmsKeyArn } from '../../../core/config/kms-key.ts';

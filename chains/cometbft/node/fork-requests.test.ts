@@ -1,5 +1,5 @@
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sign } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
@@ -183,13 +183,13 @@ describe.each(['release', 'gate'])('with custody %s', (custody) => {
   });
 });
 
-test('no vote, proposal or extension begins like the prefix of raw bytes', () => {
+test('no vote, proposal or extension begins like the prefix of raw bytes', async () => {
   const fields = fc.record({
     height: fc.bigInt(1n, 2n ** 53n),
     round: fc.nat(),
     extension: fc.uint8Array({ maxLength: 80, size: 'max' }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fields,
       fc.string({ minLength: 1, maxLength: 50, size: 'max' }),

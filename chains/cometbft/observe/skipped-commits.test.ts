@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { CosmosChainOptions } from '../../../test/support/chains/cosmos/chain.ts';
 import { CosmosVantage, CosmosWatcher } from '../../../test/support/chains/cosmos/watcher.ts';

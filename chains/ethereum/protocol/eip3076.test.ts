@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { covers } from '../../../core/safety/watermark.ts';
 import {
@@ -165,8 +165,8 @@ const request = fc.oneof(
 );
 
 describe('against the full history', () => {
-  test('no node signs anything slashable, under any requests and key moves', () => {
-    fc.assert(
+  test('no node signs anything slashable, under any requests and key moves', async () => {
+    await fc.assert(
       fc.property(fc.array(request, { maxLength: 60 }), (requests) => {
         const oracle = new Oracle();
         const nodes: KeyHistory[] = [noHistory, noHistory, noHistory];
@@ -207,8 +207,8 @@ describe('against the full history', () => {
       { numRuns: 2_000 },
     );
   });
-  test('an honest client is never refused', () => {
-    fc.assert(
+  test('an honest client is never refused', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.record({

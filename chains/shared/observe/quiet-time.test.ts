@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { findBestWindow, findGaps } from './quiet-time.ts';
 
@@ -66,12 +66,12 @@ describe('the best window', () => {
       ),
     ).toEqual(best);
   });
-  test('stays the best when it is reached', () => {
+  test('stays the best when it is reached', async () => {
     const gaps = fc.array(
       fc.tuple(fc.integer({ min: 1, max: 400 }), fc.integer({ min: 1, max: 200 })),
       { minLength: 1, maxLength: 20 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(gaps, fc.integer({ min: 0, max: 25 }), (pairs, late) => {
         let at = 100;
         const windows = pairs.map(([length, busy]) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { canonicalJson, hashJson } from '../../../core/canonical.ts';
 import {
@@ -170,8 +170,8 @@ const someRecords = fc.array(
 );
 
 describe('every single change is detected', () => {
-  test('a record that is changed, removed, moved, added or truncated', () => {
-    fc.assert(
+  test('a record that is changed, removed, moved, added or truncated', async () => {
+    await fc.assert(
       fc.property(someRecords, fc.nat(), fc.nat(), word, (some, at, other, letters) => {
         const whole = formatBundle(some).text;
         expect(checkBundle(whole)).toMatchObject({ ok: true });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { byHand, makeAssessInput } from '../../../test/support/assess.ts';
 import {
@@ -216,7 +216,7 @@ describe('a return', () => {
   });
 });
 
-test('a list of one move agrees with Assess', () => {
+test('a list of one move agrees with Assess', async () => {
   const standby = fc.record({
     priority: fc.nat(2),
     site: fc.constantFrom('fra', 'ams', undefined),
@@ -224,7 +224,7 @@ test('a list of one move agrees with Assess', () => {
     drain: fc.constantFrom(undefined, undefined, 'draining' as const, 'drained' as const),
   });
   const standbys = fc.record({ birch: standby, cedar: standby, daisy: standby });
-  fc.assert(
+  await fc.assert(
     fc.property(standbys, fc.boolean(), (byName, isLost) => {
       const entries = Object.entries(byName);
       const ids = [birch, cedar, daisy];

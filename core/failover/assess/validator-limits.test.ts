@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { coolDownAfter } from './validator-limits.ts';
 
@@ -7,8 +7,8 @@ test('the cool-down doubles with each failover within a day, up to a day', () =>
     600_000, 600_000, 1_200_000, 2_400_000, 4_800_000, 86_400_000, 86_400_000,
   ]);
 });
-test('it never falls, and is never below what is configured', () => {
-  fc.assert(
+test('it never falls, and is never below what is configured', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 86_400_000 }),
       fc.integer({ min: 0, max: 100 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { robin, v } from '../../../test/support/core.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
@@ -133,7 +133,7 @@ describe('the breaker', () => {
       open: [{ number: 4 }],
     });
   });
-  test('no sequence of suspicions and clearances closes the breaker while a suspicion is open', () => {
+  test('no sequence of suspicions and clearances closes the breaker while a suspicion is open', async () => {
     const step = fc.oneof(
       fc.record({
         validator: fc.constantFrom(v, hub2),
@@ -141,7 +141,7 @@ describe('the breaker', () => {
       }),
       fc.constant('clear' as const),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let record = none;
         const open = new Set<string>();

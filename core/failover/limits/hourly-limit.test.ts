@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { run } from '../../../test/support/core.ts';
 import type { ExecutionName } from '../../safety/ids.ts';
@@ -78,12 +78,12 @@ describe('the slots of an hour', () => {
     );
     expect(countStarts(loud, [run('new')], at(begin)).next).toBe(null);
   });
-  test('never exceed the limit within any hour, for any sequence of requests', () => {
+  test('never exceed the limit within any hour, for any sequence of requests', async () => {
     const request = fc.record({
       afterMs: fc.integer({ min: 0, max: hourMs }),
       count: fc.integer({ min: 1, max: 4 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(request, { maxLength: 20 }),
         fc.integer({ min: 1, max: 5 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { assignPlaces } from './assign-places.ts';
 
@@ -22,8 +22,8 @@ const countMaxPlaced = (choices: readonly number[][], room: readonly number[]): 
   return Math.max(countMaxPlaced(rest, room), ...placed);
 };
 
-test('places as many as an exhaustive search, and overfills nothing', () => {
-  fc.assert(
+test('places as many as an exhaustive search, and overfills nothing', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.shuffledSubarray([0, 1, 2, 3]), { maxLength: 7 }),
       fc.array(fc.integer({ min: -1, max: 3 }), { minLength: 4, maxLength: 4 }),

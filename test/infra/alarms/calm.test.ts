@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   metricTable,
@@ -110,9 +110,9 @@ describe('alarms on calm metrics', () => {
   });
   test.each(alarms)(
     '%s has the same state in every minute, whether or not zeros of %s are emitted',
-    (id, name) => {
+    async (id, name) => {
       const alarm = getAlarm(home, id);
-      fc.assert(
+      await fc.assert(
         fc.property(history, fc.constantFrom(documented, ...allAssumptions), (data, open) => {
           const states = (feed: readonly Datum[]): string =>
             formatStates(play([alarm], toFeed(home, { [name]: feed }), data.length, open), alarm);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test, beforeEach } from 'vitest';
 import { Approvals } from '../../../adapters/aws/stores/approvals.ts';
 import { createRecords, type Records } from '../../../adapters/aws/stores/records.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { verify } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -136,14 +136,14 @@ describe('the signer', () => {
     broken = false;
     expect(refusal(signer, vote({ height: 7n }))).toBe(1);
   });
-  test('never signs two contents for one duty, under any sequence of requests', () => {
+  test('never signs two contents for one duty, under any sequence of requests', async () => {
     const duty = fc.record({
       height: fc.bigInt({ min: 4n, max: 6n }),
       round: fc.integer({ min: 0, max: 1 }),
       type: fc.constantFrom(1, 2),
       fill: fc.constantFrom(1, 2, 3),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(duty, { maxLength: 25 }), (list) => {
         rmSync(join(dir, 'watermark.json'), { force: true });
         const signer = createSigner();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hex, nil, goZero, vote, proposal } from '../../../../test/support/chains/privval.ts';
 import { wording } from '../../../../test/support/message-matchers.ts';
@@ -68,10 +68,10 @@ describe('sign bytes match CometBFT’s (types/vote_test.go, v0.38)', () => {
 });
 
 describe('frames', () => {
-  test('are reassembled from any chunks', () => {
+  test('are reassembled from any chunks', async () => {
     const frames = [Buffer.from('a'), Buffer.alloc(300, 7), Buffer.alloc(0)];
     const stream = Buffer.concat(frames.map((frame) => delimited(frame)));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1, maxLength: 60 }),
         (sizes) => {
@@ -101,8 +101,8 @@ describe('frames', () => {
       'varint',
     );
   });
-  test('garbage is either rejected or parsed, and never causes another kind of error', () => {
-    fc.assert(
+  test('garbage is either rejected or parsed, and never causes another kind of error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
           expect(['pubKey', 'sign', 'raw', 'ping', 'other']).toContain(readRequest(bytes).kind);

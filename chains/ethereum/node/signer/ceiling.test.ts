@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { computeStartingWatermark, getPromisedSource } from '../../../../core/safety/watermark.ts';
 import { t } from '../../../../test/support/core.ts';
@@ -71,9 +71,9 @@ const step = fc.oneof(
   }),
 );
 
-test('whenever the holder dies, the next starting watermark covers every source that it signed', () => {
+test('whenever the holder dies, the next starting watermark covers every source that it signed', async () => {
   let lowered = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const holder = new Holder();
       for (const take of steps) {

@@ -1,5 +1,5 @@
 import { Signature, PublicKey, verify } from '@chainsafe/blst';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { copyFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -288,7 +288,7 @@ describe('under any sequence of requests', () => {
       },
       { weight: 1, arbitrary: fc.record({ lose: fc.boolean() }) },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         rmSync(join(folder, 'signed.jsonl'), { force: true });
         const watermarkFile = new TestWatermarkStore();
