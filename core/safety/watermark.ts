@@ -125,6 +125,18 @@ export const maxWatermark = (a: Watermark | null, b: Watermark | null): Watermar
   };
 };
 
+/** Ignores watermarks of another kind of chain. */
+export const maxOfKind = (
+  kind: Watermark['kind'],
+  watermarks: readonly (Watermark | null | undefined)[],
+): Watermark | null => {
+  let result: Watermark | null = null;
+  for (const value of watermarks) {
+    if (value?.kind === kind) result = maxWatermark(result, value);
+  }
+  return result;
+};
+
 export interface NodeHeights {
   readonly heights: readonly (number | null | undefined)[];
   /** The maximum distance between two correct views of the chain. */

@@ -13,6 +13,7 @@ import { watermarkModel, type WatermarkScope } from './watermark.ts';
 import { wayBackModel, type WayBackScope } from './way-back.ts';
 import { inPlaceModel, type InPlaceBug } from './in-place.ts';
 import { keyChangeModel, type KeyChangeBug } from './key-change.ts';
+import { recordModel, type RecordBug } from './record.ts';
 
 /** The default bounds of each model, and the builders that scopes and controls share. */
 
@@ -108,6 +109,13 @@ export const inPlace = (name: string, about: string, broken: InPlaceBug | null):
   name,
   about,
   model: () => erase(inPlaceModel(name, broken)),
+  maxStates: defaultMaxStates,
+});
+
+export const record = (name: string, about: string, broken: RecordBug | null): Scope => ({
+  name,
+  about,
+  model: () => erase(recordModel(name, broken)),
   maxStates: defaultMaxStates,
 });
 

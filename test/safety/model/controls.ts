@@ -37,6 +37,7 @@ import {
   wayBack,
   keyChange,
   inPlace,
+  record,
 } from './base-scopes.ts';
 
 /** Shows that the explorer can find the violations that the scopes rule out. */
@@ -173,6 +174,15 @@ export const controls: readonly Control[] = [
   inPlace('in-place-stale-disk', 'a restored disk continues its history', 'stale-disk'),
   inPlace('in-place-kept-record', 'the record of a term outlives its watermark', 'kept-record'),
   inPlace('in-place-any-record', 'the history of any earlier term is continued', 'any-record'),
+  record(
+    'record-unchecked',
+    'the record of a stale disk is not compared with the chain',
+    'unchecked',
+  ),
+  record('record-gap', 'the epochs between a record and the latest duties are not covered', 'gap'),
+  record('record-justified', "an estimate's source is capped at the justified epoch", 'justified'),
+  record('record-early', 'a term in place does not wait for the holder to stop', 'early'),
+  record('record-unseen', 'a stale disk lacks a vote that never reached the chain', 'unseen'),
   wayBack('way-back-stale', 'the record of an approval counts in a later term', 'stale'),
   wayBack('way-back-repeated', 'a way back has a way back of its own', 'repeated'),
   {

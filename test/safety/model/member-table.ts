@@ -13,13 +13,9 @@ import {
   type MemberBinding,
   type MemberTableStatus,
 } from '../../../core/safety/member-table.ts';
+import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 import { locateGuard, type TableFacts } from '../../../core/safety/table-identity.ts';
-import {
-  getHeight,
-  estimateWatermark,
-  encodeWatermark,
-  findLastPossibleDuty,
-} from '../../../core/safety/watermark.ts';
+import { getHeight, estimateWatermark, encodeWatermark } from '../../../core/safety/watermark.ts';
 import { attempt, makeReport, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { getNodeId, nodeNames } from './fence/world.ts';
@@ -187,7 +183,11 @@ const adoptSteps = (world: World, { broken }: MemberTableScope): Step<World>[] =
   const isMissing = status.nodes.some(
     ({ id }) => locateGuard(status.reports[id], status.table) !== 'here',
   );
-  const startingWatermark = findLastPossibleDuty({ duty, evidence: {}, head: world.head, margin });
+  const { watermark: startingWatermark } = chooseStartingWatermark({
+    duty,
+    head: world.head,
+    margin,
+  });
   if (!needsAdoption(status) || (isMissing && broken !== 'adopted-early') || !startingWatermark)
     return [];
   const { arbiter } = getItems(world, world.operatorUses);

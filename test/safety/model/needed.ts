@@ -16,9 +16,9 @@ import {
   findVotesInLeaseWatermark,
   type RecordedVote,
 } from '../../../core/safety/recorded-votes.ts';
+import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 import {
   covers,
-  computeStartingWatermark,
   getHeight,
   maxWatermark,
   isSameWatermark,
@@ -112,13 +112,14 @@ const closeGates = (signers: readonly Signer[]): readonly Signer[] =>
   signers.map((signer) => ({ ...signer, open: false }));
 
 const getStartingWatermark = ({ lease, head }: World): Watermark | null =>
-  computeStartingWatermark({
+  chooseStartingWatermark({
     before: lease.watermark ?? null,
     duty: { kind: 'consensus' },
-    evidence: lease.evidence ?? {},
+    record: lease.evidence?.watermark,
+    signedAbove: false,
     head,
     margin,
-  });
+  }).watermark;
 
 /** The guards' reports, as Baton reads them. */
 const buildReports = ({ lease, words }: World): LoweringInput['reports'] =>

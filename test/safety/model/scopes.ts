@@ -34,6 +34,7 @@ import {
   wayBack,
   keyChange,
   inPlace,
+  record,
   type Scope,
 } from './base-scopes.ts';
 
@@ -188,6 +189,7 @@ export const scopes: readonly Scope[] = [
     null,
   ),
   inPlace('in-place', 'a holder that continues its own history signs no duty twice', null),
+  record('record', 'a current record stays exact for any time, and a stale one is caught', null),
   wayBack('way-back', 'an approval covers one return to the previous holder, and no more', null),
   {
     name: 'retire',

@@ -8,11 +8,10 @@ import {
   type Lease,
   type LeaseWrite,
 } from '../../../core/safety/lease.ts';
+import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 import {
   compareWatermarks,
   getHeight,
-  getWideMargin,
-  computeStartingWatermark,
   maxWatermark,
   checkDuty,
   type LastDuty,
@@ -102,9 +101,11 @@ const listPartialViews = ({ head }: World, { few, margin }: WatermarkScope) => {
     lags
       .filter((nodeLag) => Math.min(vantageLag, nodeLag) <= few.lag)
       .map((nodeLag) => ({
-        head: head - vantageLag,
+        // Taken for a majority's head, it gets the usual margin.
+        head: few.isNarrow ? head - vantageLag : null,
+        minority: { head: head - vantageLag, mayEstimate: true },
         nodes: { heights: [head - nodeLag], maxLag: few.maxLag },
-        margin: few.isNarrow ? margin : getWideMargin(margin, few.maxLag),
+        margin,
       })),
   );
 };
@@ -116,13 +117,15 @@ const listStartingWatermarks = (world: World, scope: WatermarkScope): (Watermark
   const heads = [...Array.from({ length: scope.lag + 1 }, (_, lag) => world.head - lag), null];
   const before = world.lease.watermark ?? null;
   const views = heads.map((head) => ({ head, margin: scope.margin }));
-  const candidates = [...views, ...listPartialViews(world, scope)].map((view) =>
-    computeStartingWatermark({
-      before,
-      duty: { kind: scope.chain === 'cometbft' ? 'consensus' : 'slot' },
-      evidence: world.lease.evidence ?? {},
-      ...view,
-    }),
+  const candidates = [...views, ...listPartialViews(world, scope)].map(
+    (view) =>
+      chooseStartingWatermark({
+        before,
+        duty: { kind: scope.chain === 'cometbft' ? 'consensus' : 'slot' },
+        record: world.lease.evidence?.watermark,
+        signedAbove: false,
+        ...view,
+      }).watermark,
   );
   return candidates.filter(
     (candidate, index) =>
