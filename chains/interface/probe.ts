@@ -10,6 +10,7 @@ import type { WaitsFor } from '../../core/watch/halted-chain.ts';
 import type { NoDuty, Observation } from '../../core/watch/verdict.ts';
 import { isTimeout } from '../shared/rpc/request-policy.ts';
 import type { Endpoint } from '../shared/rpc/round-cache.ts';
+import type { Justification } from '../../core/failover/assess/check-source.ts';
 
 /**
  * The interface of every chain's probe, which observes from one vantage. No method throws on a
@@ -43,6 +44,11 @@ export interface ProbeResult {
   readonly sentence: string;
   /** The newest missed duty, on chains where `failing` lasts until the next duty is due. */
   readonly lastMissed?: number;
+  /**
+   * The slot of the latest duty, if no recent one has a signature, but the chain is in too bad a state
+   * to blame the validator.
+   */
+  readonly absentAt?: number;
   /** With `failing`, if `lastSigned` does not tell: the heights that hold the first missed duty. */
   readonly stopped?: HeightRange;
   /** For a halted chain: whose duty it is waiting for. Absent if unknown. */
@@ -88,6 +94,10 @@ export interface SignatureSearch {
   readonly counts?: WorkCounts;
 }
 
+/** `past` covers whatever the older blocks can hold, and no duty that is still to come. */
+export type LatestSearch =
+  { readonly signed: true } | { readonly signed: false; readonly past: Watermark };
+
 /** The key that authors a validator's blocks, or with which a waiting one will enter the set. */
 export interface ActiveKey {
   readonly publicKey: string;
@@ -109,7 +119,17 @@ export interface ChainProbe<Config = MonitoredConfig> {
     above: number,
     earlier?: WorkCounts,
   ): Promise<SignatureSearch>;
+  /**
+   * Searches only the latest duties above this height, where the whole range is too long. Null if this
+   * vantage cannot tell.
+   */
+  searchLatestDuties?(
+    config: Config,
+    endpoint: Endpoint,
+    above: number,
+  ): Promise<LatestSearch | null>;
   getHead(config: Config, endpoint: Endpoint): Promise<number | null>;
+  getJustification?(config: Config, endpoint: Endpoint): Promise<Justification | null>;
   /**
    * This validator's duty that the current consensus round is waiting for. Null if there is none,
    * or if this vantage does not know.
@@ -136,6 +156,8 @@ export const withParsedConfig = <Config>(
   probe: Required<
     Omit<
       ChainProbe<Config>,
+      | 'searchLatestDuties'
+      | 'getJustification'
       | 'findAwaitedDuty'
       | 'getActiveKey'
       | 'isUpgradeHeight'

@@ -15,6 +15,7 @@ import {
   type SignatureSearch,
   type ProbeReading,
   type WorkCounts,
+  type LatestSearch,
 } from '../interface/probe.ts';
 import { RecentCache } from '../shared/rpc/recent-cache.ts';
 import { registry } from '../registries/chains.ts';
@@ -25,6 +26,7 @@ import {
   type Endpoint,
   type RoundCache,
 } from '../shared/rpc/round-cache.ts';
+import type { Justification } from '../../core/failover/assess/check-source.ts';
 
 export { createConnect, type Connect, type ConnectOptions } from '../shared/rpc/connect.ts';
 export { RoundCache } from '../shared/rpc/round-cache.ts';
@@ -59,6 +61,14 @@ export interface Chains {
     above: number,
     signal: AbortSignal,
   ): Promise<boolean | null>;
+  /** See `ChainProbe`. One result from each vantage that can tell. */
+  searchLatestDuties?(
+    config: MonitoredConfig,
+    above: number,
+    signal: AbortSignal,
+  ): Promise<LatestSearch[]>;
+  /** The best that any vantage shows, because one on a minority fork justifies nothing. */
+  getJustification?(config: MonitoredConfig, signal: AbortSignal): Promise<Justification | null>;
   /** The highest head of all vantages; null unless a majority responded. */
   getHead(config: MonitoredConfig, signal: AbortSignal): Promise<number | null>;
   /**
@@ -192,6 +202,18 @@ export const createChains = (
       );
       if (results.some(({ signed }) => signed)) return true;
       return results.filter(({ whole }) => whole).length * 2 > results.length ? false : null;
+    },
+    searchLatestDuties: async (config, above, signal) => {
+      const results = await queryAll(config, signal, async (probe, endpoint) =>
+        probe.searchLatestDuties?.(config, endpoint, above),
+      );
+      return results.flatMap((result) => result ?? []);
+    },
+    getJustification: async (config, signal) => {
+      const results = await queryAll(config, signal, async (probe, endpoint) =>
+        probe.getJustification?.(config, endpoint),
+      );
+      return results.flatMap((found) => found ?? []).sort((a, b) => b.epoch - a.epoch)[0] ?? null;
     },
     getHead: async (config, signal) => {
       const heads = await queryAll(config, signal, (probe, endpoint) =>

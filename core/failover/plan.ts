@@ -16,7 +16,7 @@ export type Cause = z.infer<typeof cause>;
 
 /** An obstacle that approvers may set aside, in every mode. */
 const override = z.strictObject({
-  kind: z.enum(['limit', 'drain', 'vantages']),
+  kind: z.enum(['limit', 'drain', 'vantages', 'source']),
   message: z.string(),
 });
 export type Override = z.infer<typeof override>;

@@ -97,7 +97,8 @@ export const describePlanRequest = (
   powerCut: describePowerCut(config, plan),
   risk: plan.lower
     ? describeLoweringRisk(plan.lower)
-    : (missed ?? plan.overrides?.map(({ message }) => message).join(' ')),
+    : [...(plan.overrides ?? []).map(({ message }) => message), missed].filter(Boolean).join(' ') ||
+      undefined,
 });
 
 /** The fence has begun, and only a power cut that stops other validators can complete it. */

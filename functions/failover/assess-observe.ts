@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
+import { isStalled } from '../../core/failover/assess/check-source.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { reportsFailedTerm } from '../../core/watch/new-holder.ts';
 import type { PlacementFacts } from '../../core/failover/placement/placement.ts';
@@ -9,7 +10,7 @@ import { findObstacle } from '../../core/failover/readiness/stuck-standby.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
-import { epochMs } from '../../core/safety/time.ts';
+import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { isAwaitingDuty } from '../../core/watch/recovery.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';
@@ -30,8 +31,9 @@ import {
 import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
-import { getChainFacts } from '../../chains/registries/chains.ts';
-import { reportsUnitDead } from '../../core/compat/down-kind.ts';
+import { getChainFacts, getChain } from '../../chains/registries/chains.ts';
+import { reportsUnitDead, reportsCrashLoop } from '../../core/compat/down-kind.ts';
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 
 /** Gathers what Assess decides on. */
 
@@ -137,6 +139,34 @@ const observeView = async (
   return { view: verdict.head === null ? 'none' : few, silent };
 };
 
+/** A failover must not wait long for what only adds a warning. */
+const justificationMs = durationMs(3_000);
+
+const observeStall = async (
+  deps: Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease' | 'chains'>,
+  { config, lease }: { config: ValidatorConfig; lease: Lease },
+  signal: AbortSignal,
+): Promise<AssessInput['stall']> => {
+  if (getChainFacts(config).duty.kind !== 'eip3076') return undefined;
+  const bounded = AbortSignal.any([signal, deps.clock.timeout(justificationMs)]);
+  const justification = await deps.chains.getJustification?.(config, bounded);
+  if (!justification || !isStalled(justification)) return undefined;
+  const nodes = [lease.holder];
+  const { reports, silent } = await wakeAndWaitForReports(
+    deps,
+    { config, nodes, watched: nodes },
+    signal,
+  );
+  const report = reports[lease.holder];
+  // Without a height, it is the beacon node that is down.
+  const isClientDown =
+    reportsCrashLoop(report) ||
+    (reportsDistress(report, 'ValidatorDown') && report?.height !== null);
+  // A client that has the keys exports its record only while it runs.
+  const isReadable = getChain(config).guardSigns(config.chain) || !isClientDown;
+  return { ...justification, hasRecord: silent.length === 0 && isReadable };
+};
+
 export type AssessDeps =
   | 'clock'
   | 'randomHex'
@@ -185,7 +215,7 @@ export const observe = async (
   const halted = watchRecord?.state === 'halted';
   // Probe the chain and wait for the standbys' reports in parallel, because the validator is down
   // meanwhile.
-  const [neighbours, verdict, guardStatus] = await Promise.all([
+  const [neighbours, verdict, guardStatus, stall] = await Promise.all([
     lease && listSigningNeighbours(deps, config, lease.holder, signal),
     lease && isMidMove(lease)
       ? probeMidMove(deps, config, signal)
@@ -203,6 +233,7 @@ export const observe = async (
       },
       signal,
     ),
+    lease?.phase === 'HELD' ? observeStall(deps, { config, lease }, signal) : undefined,
   ]);
   const partial =
     lease && input.kind === 'failover'
@@ -237,6 +268,7 @@ export const observe = async (
       ? [...guardStatus.silent.filter((id) => id !== lease?.holder), ...partial.silent]
       : guardStatus.silent,
     view: partial?.view,
+    stall,
     approved,
     verdict: verdict.state,
     head: verdict.head,

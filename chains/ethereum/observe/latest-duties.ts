@@ -37,6 +37,8 @@ export interface DutyFinding {
   readonly lastSigned: number | null;
   /** The newest slot with a miss. Set only with `failing`. */
   readonly lastMissed?: number;
+  /** See `ProbeResult`. Set only with `undecided`. */
+  readonly absentAt?: number;
   /** See `ProbeResult`. */
   readonly stopped?: HeightRange;
   /** The first head at which the finding may be different. */
@@ -139,17 +141,19 @@ const readRun = async (
   endpoint: Endpoint,
   { sync, indices, slotsPerEpoch }: DutyQuery,
   slots: readonly DueSlot[],
-): Promise<{ missed: DueSlot[]; lastSigned: number | null }> => {
+): Promise<{ missed: DueSlot[]; lastSigned: number | null; hasExcused: boolean }> => {
   const missed: DueSlot[] = [];
+  let hasExcused = false;
   for (const due of slots.slice(0, maxInspectedSlots)) {
     const outcome = due.live
       ? 'signed'
       : await readSlotOutcome(endpoint, { ...due, head: sync.headSlot, indices, slotsPerEpoch });
-    if (outcome === 'signed') return { missed, lastSigned: due.slot };
+    if (outcome === 'signed') return { missed, lastSigned: due.slot, hasExcused };
     if (outcome === 'missed') missed.push(due);
+    else hasExcused = true;
     if (isRunLongEnough(listKeys(missed), missed.length, indices.length)) break;
   }
-  return { missed, lastSigned: null };
+  return { missed, lastSigned: null, hasExcused };
 };
 
 /** Nodes serve duties for two epochs. For the one before, the penalties show who missed. */
@@ -169,7 +173,7 @@ const classifyRun = async (
   endpoint: Endpoint,
   query: DutyQuery,
   run: { missed: readonly DueSlot[]; lastSigned: number | null; slots: readonly DueSlot[] },
-): Promise<Pick<DutyFinding, 'state' | 'message'>> => {
+): Promise<Pick<DutyFinding, 'state' | 'message'> & { readonly isExcused?: true }> => {
   const { sync, indices, slotsPerEpoch } = query;
   const { missed, lastSigned, slots } = run;
   const missedKeys = listKeys(missed);
@@ -186,7 +190,7 @@ const classifyRun = async (
   const { finalized } = await beacon.finality(endpoint);
   if (epoch - finalized > maxFinalityLag) {
     const message = `${what}, but the chain has not finalized since epoch ${finalized}.`;
-    return { state: 'undecided', message };
+    return { state: 'undecided', message, isExcused: true };
   }
   if (isLongEnough) return { state: 'failing', message: `${what}, head ${sync.headSlot}.` };
   const older = epoch - 2;
@@ -208,20 +212,24 @@ export const evaluateLatestDuties = async (
     const message = `No attestation has been due yet, head ${head}.`;
     return { state: 'undecided', message, lastSigned: null, validUntil: nextDue };
   }
-  const { missed, lastSigned } = await readRun(endpoint, query, slots);
+  const { missed, lastSigned, hasExcused } = await readRun(endpoint, query, slots);
   if (lastSigned === newest.slot) {
     const message = `Attested for slot ${lastSigned}, head ${head}.`;
     return { state: 'signing', message, lastSigned, validUntil: nextDue };
   }
   // The next blocks may still include the vote.
   const validUntil = head < newest.slot + inclusionSlots ? head + 1 : nextDue;
+  const absent = lastSigned === null && { absentAt: newest.slot };
   const [newestMiss] = missed;
   if (newestMiss === undefined) {
     const message = `The chain includes too few attestations for slot ${newest.slot} to show whether the duty was missed.`;
-    return { state: 'undecided', message, lastSigned, validUntil };
+    return { state: 'undecided', message, lastSigned, validUntil, ...absent };
   }
-  const finding = await classifyRun(endpoint, query, { missed, lastSigned, slots });
-  if (finding.state !== 'failing') return { ...finding, lastSigned, validUntil };
+  const run = { missed, lastSigned, slots };
+  const { isExcused = hasExcused, ...finding } = await classifyRun(endpoint, query, run);
+  if (finding.state !== 'failing') {
+    return { ...finding, lastSigned, validUntil, ...(isExcused && absent) };
+  }
   const lastLive = lastSigned ?? slots.find(({ live }) => live)?.slot;
   const oldestMiss = missed.at(-1) ?? newestMiss;
   const stopped = lastLive !== undefined && {

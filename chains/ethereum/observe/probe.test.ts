@@ -131,6 +131,7 @@ describe('evidence against a failure', () => {
     world.finalized = 0;
     expect((await probeHeads(45)).result).toMatchObject({
       noDuty: 'not-due',
+      absentAt: 43,
       sentence: wording(),
     });
   });
@@ -218,6 +219,28 @@ describe('finding a signature above a slot', () => {
   test('is unknown if the response is unreadable', async () => {
     world.syncing = true;
     expect(await landed(37)).toEqual(unsearched);
+  });
+});
+
+describe('searching the latest duties, long after a record', () => {
+  const search = () => chains.searchLatestDuties?.(config, 7, signal);
+  test.each([38, 43])('finds the vote of slot %i', async (slot) => {
+    world.head = 45;
+    world.voted.add(slot);
+    expect(await search()).toEqual([{ signed: true }, { signed: true }]);
+  });
+  test('otherwise covers the earlier epochs, with no source above the justified one', async () => {
+    Object.assign(world, { head: 45, finalized: 1, justified: 2 });
+    world.voted.add(35);
+    const past = { kind: 'eip3076', slot: 45, source: 2, target: 4 };
+    expect(await search()).toEqual([
+      { signed: false, past },
+      { signed: false, past },
+    ]);
+  });
+  test('has no result from a node that is syncing', async () => {
+    world.syncing = true;
+    expect(await search()).toEqual([]);
   });
 });
 

@@ -16,9 +16,11 @@ import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { beacon, readSync, type Sync, type Validator } from '../protocol/beacon.ts';
 import { readCurrentSlot } from '../protocol/current-slot.ts';
 import { parseConfig, type EthereumConfig } from '../config.ts';
+import { readJustification } from './justification.ts';
 import { describeKeys, isActive, isEarning, listSlashed } from './key-status.ts';
 import { evaluateLatestDuties, type DutyFinding } from './latest-duties.ts';
 import { describeMissedDuties, getQuietDelay } from './move-time.ts';
+import { searchLatestDuties } from './latest-search.ts';
 import { searchSignature } from './signature-search.ts';
 
 /**
@@ -68,8 +70,11 @@ const evaluateKeys = async (
 
 const toReading = (head: number, finding: Omit<DutyFinding, 'validUntil'> | null): ProbeReading => {
   if (finding === null) return notInSet(head, null, 'None of the keys is an active validator.');
-  const { state, lastSigned, lastMissed, stopped, message } = finding;
-  if (state === 'undecided') return noDutyDue(head, lastSigned, message);
+  const { state, lastSigned, lastMissed, absentAt, stopped, message } = finding;
+  if (state === 'undecided') {
+    const { result, memory } = noDutyDue(head, lastSigned, message);
+    return { result: { ...result, ...(absentAt !== undefined && { absentAt }) }, memory };
+  }
   const { result, memory } = advancedHead(head, lastSigned, state === 'signing', message);
   const misses = { ...(lastMissed !== undefined && { lastMissed }), ...(stopped && { stopped }) };
   return { result: { ...result, ...misses }, memory };
@@ -81,7 +86,11 @@ const repeatFinding = (head: number, memory: ProbeMemory): ProbeReading | null =
   if (counts === undefined || head >= (counts['validUntil'] ?? 0)) return null;
   const repeat = (state: DutyFinding['state'], message: string): ProbeReading =>
     toReading(head, { state, lastSigned, message: `${message}, head ${head}.` });
-  const { lastMissed } = counts;
+  const { lastMissed, absentAt } = counts;
+  if (absentAt !== undefined) {
+    const message = `Its latest attestations were not included, like many others, head ${head}.`;
+    return toReading(head, { state: 'undecided', lastSigned, absentAt, message });
+  }
   if (lastMissed !== undefined) {
     const message = `Its latest attestations were not included, head ${head}.`;
     return toReading(head, { state: 'failing', lastSigned, lastMissed, message });
@@ -121,6 +130,7 @@ const probeKeys = async (
     validUntil: Math.min(finding?.validUntil ?? Infinity, head + recheckSlots),
     checked,
     ...(finding?.lastMissed !== undefined && { lastMissed: finding.lastMissed }),
+    ...(finding?.absentAt !== undefined && { absentAt: finding.absentAt }),
   };
   return { result: { ...result, ...describeSlashing(keys, chain) }, memory: { ...memory, counts } };
 };
@@ -162,6 +172,12 @@ export const ethereumProbe: ChainProbe = {
     searchSignature(parseConfig(config.chain), endpoint, above).catch(
       logAndReturn('Searching for a signature', { signed: false, head: null, whole: false }),
     ),
+  searchLatestDuties: (config, endpoint, above) =>
+    searchLatestDuties(parseConfig(config.chain), endpoint, above).catch(
+      logAndReturn('Searching the latest duties', null),
+    ),
+  getJustification: (config, endpoint) =>
+    readJustification(config, endpoint).catch(logAndReturn('Reading the justified epoch', null)),
   // The current slot, not the latest block's, because a vote is signed for it either way.
   getHead: (config, endpoint) =>
     readSync(parseConfig(config.chain), endpoint)

@@ -2,7 +2,7 @@ import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { parseConfig } from '../../../chains/cometbft/config.ts';
 import { readPowerShare } from '../../../chains/cometbft/observe/vantage-rpc.ts';
 import { toAddress } from '../../../chains/cometbft/protocol/identity.ts';
-import { readJustificationLag } from '../../../chains/ethereum/observe/justification-lag.ts';
+import { readJustification } from '../../../chains/ethereum/observe/justification.ts';
 import { openEndpoint } from '../../../chains/queries/index.ts';
 import type { Endpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -40,6 +40,9 @@ const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): D
 };
 
 const maxLagEpochs = 4;
+
+const readLag = async (config: ValidatorConfig, endpoint: Endpoint): Promise<number> =>
+  (await readJustification(config, endpoint)).lag;
 
 /**
  * An enrolment's watermark has the current epoch as its source, so Ethereum keys attest again only
@@ -83,7 +86,7 @@ export const checkChain = async (
   };
   // Ethereum produces blocks however many validators are missing.
   if (config.chain.kind === 'ethereum') {
-    const diagnosis = describeFinality(await readVantages(readJustificationLag));
+    const diagnosis = describeFinality(await readVantages(readLag));
     return { check: 'finality', diagnosis, wouldHalt: false };
   }
   const shares = config.chain.kind === 'cometbft' ? await readVantages(readShare) : [];

@@ -25,6 +25,12 @@ export interface AssessInput extends ValidatorState {
   readonly approved?: ApprovedTerm | undefined;
   /** Without it, a last duty is not compared with the head. */
   readonly duty?: DutyNumbering;
+  /**
+   * Set if the chain has stopped justifying epochs, and no move has begun. `hasRecord`: the holder's
+   * guard responds, and will be able to name the last attestation.
+   */
+  readonly stall?:
+    { readonly epoch: number; readonly lag: number; readonly hasRecord: boolean } | undefined;
   /** Whose duty a halted chain waits for. Absent or null if unknown. */
   readonly waitsFor?: WaitsFor;
   /** The holder reports that it signs again, and the verdict rests on earlier misses. */

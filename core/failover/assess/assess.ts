@@ -25,6 +25,7 @@ import {
   type PreconditionResult,
   type Refusal,
 } from './check-result.ts';
+import { checkSource } from './check-source.ts';
 import {
   refuseNothingToMove,
   refuseNotEnrolled,
@@ -199,6 +200,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
     ...checkRequest(input, lease),
     ...chosen,
     ...checkVantages(input, lease, candidate),
+    ...checkSource(input, lease, candidate),
   ];
   const overrides = checks.flatMap(({ override }) => override ?? []);
   const approvalRequired = overrides.length > 0 || needsApproval(input, lease, candidate);

@@ -3,14 +3,14 @@ import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { parseConfig } from '../config.ts';
 import { beacon, readSync } from '../protocol/beacon.ts';
 import { toEpoch } from '../protocol/watermark.ts';
+import type { Justification } from '../../../core/failover/assess/check-source.ts';
 
-/** The epochs from the last justified one to the head. A healthy chain lags by one. */
-export const readJustificationLag = async (
+export const readJustification = async (
   config: MonitoredConfig,
   endpoint: Endpoint,
-): Promise<number> => {
+): Promise<Justification> => {
   const chain = parseConfig(config.chain);
   const { headSlot } = await readSync(chain, endpoint);
   const { justified } = await beacon.finality(endpoint);
-  return toEpoch(headSlot, chain.slotsPerEpoch) - justified;
+  return { epoch: justified, lag: toEpoch(headSlot, chain.slotsPerEpoch) - justified };
 };
