@@ -101,6 +101,7 @@ describe('with one of two vantages dead', () => {
   testCases([
     ["the holder's report of a crash confirms a miss", [missing, dead], crashed, {}, 'failing'],
     ['and a round that waits for it', [waiting, dead], crashed, {}, 'failing'],
+    ['so does a node that is out of sync', [missing, dead], { synced: false }, {}, 'failing'],
     ['a holder that reports no problem does not', [missing, dead], {}, {}, 'unobservable'],
     ['a report alone is not enough', [idle, dead], crashed, {}, 'unobservable'],
     ['nor with both dead', both(dead), crashed, {}, 'unobservable'],
@@ -114,6 +115,19 @@ describe('with one of two vantages dead', () => {
     const rules = { ...policy, verdict: { ...policy.verdict, vantages } };
     expect(check(views, crashed, {}, rules)).toBe('unobservable');
   });
+});
+
+describe('absent votes on a chain that is in a bad state', () => {
+  const absent: View = { observation: 'unobservable', noDuty: 'not-due', absentAt: 99 };
+  const unsynced: Node = { synced: false };
+  testCases([
+    ['are excused while the holder seems well', both(absent), {}, {}, 'unobservable'],
+    ['are misses if it is down', both(absent), crashed, {}, 'failing'],
+    ['or out of sync', both(absent), unsynced, {}, 'failing'],
+    ['also with one vantage dead', [absent, dead], unsynced, {}, 'failing'],
+    ["but not for a standby's fault", both(absent), {}, crashed, 'unobservable'],
+    ['a signature outweighs the report', [absent, signing], crashed, {}, 'signing'],
+  ]);
 });
 
 describe('at an upgrade height', () => {

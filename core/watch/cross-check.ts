@@ -2,7 +2,7 @@ import { reportsDistress } from '../compat/legacy-text.ts';
 import type { Policy } from '../config/config.ts';
 import { checksAppliedBlock } from '../guard/builds.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { isHolderDown, type WaitsFor } from './halted-chain.ts';
+import { isHolderDown, reportsFailure, type WaitsFor } from './halted-chain.ts';
 import type { NoDuty, Observation } from './verdict.ts';
 
 /**
@@ -23,6 +23,8 @@ export interface VantageView {
   readonly tip?: number;
   /** The vantage shows this head, but gets no usable response from the validator's own daemon. */
   readonly unansweredAt?: number;
+  /** The latest duties have no signature, but the chain is in too bad a state to blame the validator. */
+  readonly absentAt?: number;
   /** How long `head` has been unchanged. */
   readonly stillMs: number;
   readonly waitsFor?: WaitsFor;
@@ -37,7 +39,7 @@ export interface VantageView {
 export interface GuardReports {
   readonly holder: NodeReport | undefined;
   readonly standbys: readonly NodeReport[];
-  /** Needed only while the daemon is unanswered. */
+  /** Needed only while the daemon is unanswered, or the signatures are absent. */
   readonly isHolderSilent?: boolean;
 }
 
@@ -82,9 +84,23 @@ export const countUnansweredAsMissed = (views: readonly VantageView[]): readonly
       )
     : views;
 
+export const isAbsent = (views: readonly VantageView[]): boolean =>
+  views.some(({ absentAt }) => absentAt !== undefined) &&
+  views.every(({ observation }) => observation !== 'signing');
+
+/** A chain's bad day excuses missing signatures only while the holder seems well. */
+const countAbsentAsMissed = (view: VantageView, { holder }: GuardReports): VantageView => {
+  if (view.absentAt === undefined) return view;
+  const { noDuty: _, ...rest } = view;
+  const cause = reportsFailure(holder) ? 'reports a fault' : 'is silent';
+  const sentence = `${view.sentence} That counts as a miss, because the holder's guard ${cause}.`;
+  return { ...rest, observation: 'failing', sentence };
+};
+
 /** False if the guards' reports cannot change the round, as for every healthy validator. */
 export const needsReports = (views: readonly VantageView[]): boolean =>
   isUnanswered(views) ||
+  isAbsent(views) ||
   views.some((view) => isAccusing(view) || view.upgrade === true) ||
   (views.some(isIdle) && views.some(({ head }) => head === null));
 
@@ -181,8 +197,8 @@ const excuseAtUpgrade = (
 };
 
 /**
- * A holder that reports itself down replaces one vantage that cannot see. It is never enough alone,
- * and silence does not count: a silent guard may only have lost its path to AWS.
+ * A holder that reports itself down or out of sync replaces one vantage that cannot see. It is never
+ * enough alone, and silence does not count: a silent guard may only have lost its path to AWS.
  */
 const addHolderReport = (
   views: readonly VantageView[],
@@ -193,13 +209,14 @@ const addHolderReport = (
     ({ head, observation }) => head === null && observation === 'unobservable',
   );
   const witness = views.find(({ observation }) => observation === 'failing') ?? views.find(isIdle);
-  if (!blind || !witness || verdict.vantages < 2 || !reportsDown(guards)) return views;
+  if (!blind || !witness || verdict.vantages < 2 || !reportsFailure(guards.holder)) return views;
   if (views.some(({ observation }) => observation === 'halted')) return views;
+  const fault = reportsDown(guards) ? 'it does not sign.' : 'its node is out of sync.';
   const replacement: VantageView = {
     ...blind,
     observation: 'failing',
     waitsFor: witness.waitsFor ?? null,
-    sentence: `${blind.sentence} The holder's guard counts in its place, and reports: ${guards.holder?.distress ?? 'it does not sign.'}`,
+    sentence: `${blind.sentence} The holder's guard counts in its place, and reports: ${guards.holder?.distress ?? fault}`,
   };
   return views.map((view) => (view === blind ? replacement : view));
 };
@@ -229,7 +246,11 @@ export const crossCheck = (
 ): CheckedViews => {
   // Beside a guard that finds its daemon healthy, the proxies are what has failed.
   const isDaemonDown = reportsDown(guards) || guards.isHolderSilent === true;
-  const views = isDaemonDown ? countUnansweredAsMissed(seen) : seen;
+  const answered = isDaemonDown ? countUnansweredAsMissed(seen) : seen;
+  const isHolderUnwell = isDaemonDown || reportsFailure(guards.holder);
+  const views = isHolderUnwell
+    ? answered.map((view) => countAbsentAsMissed(view, guards))
+    : answered;
   const current = views.map((view) =>
     discardIfBehindNodes(discardIfHung(view, views), guards, rules),
   );

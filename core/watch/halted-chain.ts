@@ -46,3 +46,7 @@ export const isHolderDown = ({
     (before !== undefined && now.sequence <= before.sequence)
   );
 };
+
+/** Beside a vantage that sees no signature, a node that has lost the chain explains the misses too. */
+export const reportsFailure = (holder: NodeReport | undefined): boolean =>
+  isHolderDown({ before: undefined, now: holder }) || holder?.synced === false;

@@ -14,6 +14,7 @@ import {
   noReports,
   countUnansweredAsMissed,
   isUnanswered,
+  isAbsent,
 } from '../../core/watch/cross-check.ts';
 import type { HeightRange } from '../../core/watch/gap.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
@@ -34,6 +35,8 @@ export type ProbeDeps = Pick<Deps, 'chains' | 'clock'> & Partial<Pick<Deps, 'rec
 export interface ProbeRound {
   readonly sample: Sample;
   readonly isUnanswered: boolean;
+  /** The latest duties have no signature, which counts only if the holder is unwell. */
+  readonly isAbsent: boolean;
   /** Vantages that are unobservable only because they have no new block. */
   readonly idle: readonly string[];
   /** Set if no vantage has seen a duty done or missed, and one of them knows why. */
@@ -122,7 +125,7 @@ export const probeAll = async (
   const views = hasNodes(config) ? checked : fillInForBlind(checked);
   const heads = views.map(({ head }) => head).filter(isNumber);
   const signed = probes.map(({ result }) => result.lastSigned).filter(isNumber);
-  const missed = probes.map(({ result }) => result.lastMissed).filter(isNumber);
+  const missed = probes.map(({ result }) => result.lastMissed ?? result.absentAt).filter(isNumber);
   // A lagging vantage, which knows only the old offences, must not hide a new one.
   const countOffences = ({ result }: (typeof probes)[number]): number =>
     result.offences?.length ?? Number.MAX_SAFE_INTEGER;
@@ -137,6 +140,7 @@ export const probeAll = async (
       observations: Object.fromEntries(views.map((view) => [view.name, view.observation])),
     },
     isUnanswered: isUnanswered(seen),
+    isAbsent: isAbsent(seen),
     idle: views.filter(isIdle).map(({ name }) => name),
     noDuty: findNoDuty(views),
     duties: probes.flatMap(({ result }) => result.duties ?? []),

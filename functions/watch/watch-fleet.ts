@@ -262,7 +262,8 @@ export class FleetWatcher {
       this.#dueMs.delete(validator);
       this.#resolver.observe(before, after);
       if (started) this.started.push(started);
-      if (missedLastDuty(after)) this.#startFastProbe(validator);
+      // Only the fast probe finds out that a guard is silent.
+      if (missedLastDuty(after) || after.isAbsent) this.#startFastProbe(validator);
       this.#options.onProbed?.(after);
     } catch (error) {
       this.#logUnlessStopped(`Watching ${validator}`, error);

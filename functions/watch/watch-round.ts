@@ -141,8 +141,9 @@ export const watchValidator = async (
 
   // Each step's result is kept even if a later step fails. During an outage of the table the
   // verdict therefore stays current, and the first round after it can act.
-  const { duties, responsive } = result;
-  let after: WatchState = { ...before, ...probed, duties, responsive, probeFailed: false };
+  const { duties, responsive, isAbsent } = result;
+  const seen = { duties, responsive, isAbsent, probeFailed: false };
+  let after: WatchState = { ...before, ...probed, ...seen };
   let started: ExecutionName | null = null;
   let outageWrite: Promise<TrackedOutage | null> | null = null;
   try {

@@ -38,6 +38,8 @@ export interface WatchState extends ProbeHistory {
   readonly duties: readonly DutyResult[];
   /** Whether each vantage followed the chain in that probe. */
   readonly responsive: Readonly<Record<string, boolean>>;
+  /** See `ProbeRound`. */
+  readonly isAbsent: boolean;
   /** Identifies the current streak of unhealthy rounds. Empty while healthy. */
   readonly episode: string;
   readonly paged: boolean;
@@ -80,6 +82,7 @@ export const initialWatchState: WatchState = {
   state: 'healthy',
   duties: [],
   responsive: {},
+  isAbsent: false,
   episode: '',
   paged: false,
   paused: false,

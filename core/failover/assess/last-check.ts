@@ -1,7 +1,7 @@
 import { BatonError } from '../../errors.ts';
 import type { Lease } from '../../safety/lease.ts';
 import type { NodeReport } from '../../safety/report.ts';
-import { isHolderDown, type WaitsFor } from '../../watch/halted-chain.ts';
+import { reportsFailure, type WaitsFor } from '../../watch/halted-chain.ts';
 import type { VerdictState } from '../../watch/verdict.ts';
 import { parseFailureMessage } from '../failure-cause.ts';
 import { isInPlace, type Plan } from '../plan.ts';
@@ -108,11 +108,7 @@ export const checkStillFailing = (
     const message = `the chain has halted, and nothing shows that it waits for ${validator}`;
     return new BatonError('ChainHalted', message, { fix });
   }
-  if (
-    verdict === 'unobservable' &&
-    !isSilent &&
-    !isHolderDown({ before: undefined, now: report })
-  ) {
+  if (verdict === 'unobservable' && !isSilent && !reportsFailure(report)) {
     const message = `too few vantages can tell whether ${validator} signs, and the holder's guard reports that it does`;
     return new BatonError('Unobservable', message, { fix });
   }
