@@ -273,6 +273,8 @@ export const verify = {
      * releases omit it.
      */
     next: z.string().nullable().optional(),
+    /** With `signing`: the holder's guard is ready, and the chain has no duty for the validator. */
+    isIdle: z.literal(true).optional(),
     /** Set if the holder is known to have failed, so that the deadline is not worth waiting for. */
     failure: sentence.optional(),
     sentence,
@@ -317,10 +319,22 @@ export const reinstate = {
     holder: nodeId,
     plan: plan.optional(),
     approvalId: z.string().nullable().optional(),
-    /** Set after a failed fence or release, when nothing is known about the holder. */
+    /**
+     * True after a failed fence or release, when nothing is known about the holder. Earlier
+     * definitions, which do not know the state `stopping`, never send false.
+     */
     ifAlive: z.boolean().optional(),
+    /** Sent only after `stopping`, because the functions of earlier releases refuse it. */
+    waitedMs: waitedMs.optional(),
   }),
-  output: z.strictObject({ ...termFields, holder: nodeId, sentence }),
+  output: z.strictObject({
+    ...termFields,
+    holder: nodeId,
+    /** Set if the holder has not relinquished yet, and the task must be repeated. */
+    state: z.literal('stopping').optional(),
+    waitedMs: waitedMs.optional(),
+    sentence,
+  }),
 };
 
 /** The last task of every execution. */

@@ -2,7 +2,17 @@ import { describe, expect, test } from 'vitest';
 import { findFreeze } from '../../core/failover/limits/breaker.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { estimateWatermark } from '../../core/safety/watermark.ts';
-import { amber, birch, makeLease, makeReport, robin, run, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  makeLease,
+  proof,
+  makeReport,
+  robin,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { dutySlot, epochSlot, MainnetNode } from '../../test/support/chains/ethereum-mainnet.ts';
 import { call, watchUntil } from '../../test/support/failover.ts';
@@ -127,7 +137,14 @@ const verifyUntilDone = async (script: Partial<ChainScript>) => {
   const { world, createDeps, getNowSlot } = setUp(script);
   const watermark = estimateWatermark(epochSlot(0) + 2, { kind: 'eip3076', slotsPerEpoch: 32 });
   const claim = run('one');
-  world.lease = makeLease({ term: t(2), phase: 'RELEASED', holder: birch, claim, watermark });
+  world.lease = makeLease({
+    term: t(2),
+    phase: 'RELEASED',
+    holder: birch,
+    claim,
+    watermark,
+    evidence: proof(),
+  });
   // Five probes a second, for half an hour, would take most of a minute to compute.
   const sleep = world.clock.sleep.bind(world.clock);
   world.clock.sleep = (length, signal) => sleep(durationMs(Math.max(length, 3_000)), signal);

@@ -42,8 +42,13 @@ export class HolderMonitor {
       return undefined;
     }
     this.#first ??= { report, atMs: clock.monotonicMs() };
+    const { holder, evidence } = this.#lease;
+    // A node that gets the key back may have restarted its client to give it up.
+    const isRestarting =
+      (evidence?.node ?? holder) === holder && reportsDistress(report, 'Starting');
     // A continued term restarts the client if its keys have changed.
-    const startsWithTerm = getChainFacts(this.#config).startsWithTerm || isContinued(this.#lease);
+    const startsWithTerm =
+      getChainFacts(this.#config).startsWithTerm || isContinued(this.#lease) || isRestarting;
     const hasFailed = reportsFailedTerm(report, this.#lease, { startsWithTerm });
     // A holder that was reinstated without a proof may be signing without the table.
     const isSilent =

@@ -18,7 +18,7 @@ import { requireNoOwnKey, type ReleaseFacts } from '../../core/failover/readines
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { isHolderDown } from '../../core/watch/halted-chain.ts';
+import { reportsFailure } from '../../core/watch/halted-chain.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
 import {
@@ -139,31 +139,29 @@ const refuseWithoutHead = ({ id }: ValidatorConfig): BatonError =>
     { field: 'vantages', fix: `baton doctor ${id}` },
   );
 
-const checkPlannedMove = async (
+/** @throws BatonError EvidenceImpossible. */
+const requirePossibleProof = async (
   deps: LastCheckDeps,
-  move: Move & { readonly silent: readonly string[] },
+  move: Move & { readonly silent: readonly string[]; readonly reports: Reports },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { config, plan, silent } = move;
+  const { config, plan, lease, reports, silent } = move;
   // Both records are advice: one that cannot be read shows no obstacle.
-  const [{ head, reports }, client, fenceTest] = await Promise.all([
-    requireReadyCandidate(deps, move, signal),
+  const [client, fenceTest, confirmedSwitches] = await Promise.all([
     deps.records
       .readClient(config.id, plan.holder, signal)
       .catch(logAndReturn("Reading the holder's client", undefined)),
     deps.fenceTests
       .read(config.id, signal)
       .catch(logAndReturn('Reading the fence test', undefined)),
+    readConfirmedSwitches(deps, config, signal),
   ]);
-  if (head === null) throw refuseWithoutHead(config);
-  // The lease's proof, if it has one, is about the previous holder.
-  const { evidence: _, ...lease } = move.lease;
   const refusal = checkProofPossible({
     config,
     lease,
     reports,
     silent,
-    confirmedSwitches: await readConfirmedSwitches(deps, config, signal),
+    confirmedSwitches,
     to: plan.candidate,
     fences: {
       ...uncheckedFences,
@@ -172,6 +170,20 @@ const checkPlannedMove = async (
     },
   });
   if (refusal) throw refusal;
+};
+
+/** A term in place is such a move too, but needs no proof. */
+const checkPlannedMove = async (
+  deps: LastCheckDeps,
+  move: Move & { readonly silent: readonly string[] },
+  signal: AbortSignal,
+): Promise<void> => {
+  const { config, plan } = move;
+  const { head, reports } = await requireReadyCandidate(deps, move, signal);
+  if (head === null) throw refuseWithoutHead(config);
+  // The lease's proof, if it has one, is about the previous holder.
+  const { evidence: _, ...lease } = move.lease;
+  if (!isInPlace(plan)) await requirePossibleProof(deps, { ...move, lease, reports }, signal);
   const candidate = reports[plan.candidate];
   await requireStartingWatermark(deps, { config, lease, head, candidate }, signal);
 };
@@ -225,7 +237,7 @@ const checkApprovedFailover = async (
   );
   if (hasOverride(plan, 'vantages') && verdict.head !== null) return;
   // A guard that reports its node down can hand over the last duty, which needs no estimate.
-  if (head === null && !isHolderDown({ before: undefined, now: reports[plan.holder] })) {
+  if (head === null && !reportsFailure(reports[plan.holder])) {
     throw refuseWithoutHead(config);
   }
 };
@@ -258,11 +270,9 @@ export const runLastCheck = async (
     if (scope === 'none') return;
     const refusal = checkReleaseFailure(plan, scope, input.releaseFailure);
     if (refusal) throw refusal;
-    if (isInPlace(plan)) {
-      await requireReadyCandidate(deps, input, signal);
-      await requirePassedTrial(deps, input, signal);
-    } else if (scope === 'planned') await checkPlannedMove(deps, input, signal);
+    if (scope === 'planned') await checkPlannedMove(deps, input, signal);
     else if (input.hasWaited) await checkApprovedFailover(deps, input, signal);
+    if (isInPlace(plan)) await requirePassedTrial(deps, input, signal);
   } catch (error) {
     if (!(error instanceof BatonError) || error.code === 'LeaseUnreachable') throw error;
     // A duplicate of this invocation may have taken the term, and so caused what the check saw.

@@ -1,18 +1,15 @@
 import type { z } from 'zod';
-import { getChain, getDutyNumbering } from '../../chains/registries/chains.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import { hasKeySet } from '../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { encodeContinuation } from '../../core/failover/continuation.ts';
-import { isNearHead } from '../../core/failover/far-watermark.ts';
 import { isInPlace, type Plan } from '../../core/failover/plan.ts';
 import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite, type Lease, type Sealed } from '../../core/safety/lease.ts';
-import { findOwnWatermark } from '../../core/safety/resumption.ts';
 import { findContinuedTerm } from '../../core/safety/term-keys.ts';
-import { durationMs } from '../../core/safety/time.ts';
-import { getLastCoveredHeight, type Watermark } from '../../core/safety/watermark.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { requireNoPendingOrder } from '../queries/power-orders.ts';
 import { logVotes, readValidReport } from '../queries/recorded-votes.ts';
@@ -26,7 +23,7 @@ import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { findReasonToSpare } from './key-trial.ts';
 import { getApprovedLowering, withLowering } from './lower-floor.ts';
-import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
+import { withHandover, requireStartingWatermark, explainEstimate } from './starting-watermark.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
 
 /**
@@ -60,60 +57,33 @@ const requireLivingHolder = async (
   );
 };
 
-interface WatermarkRequest {
-  readonly config: ValidatorConfig;
-  readonly lease: Lease;
-  readonly head: number | null;
-}
-
-/** The validator is down meanwhile, and a vantage that responds at all responds sooner. */
-const objectionMs = durationMs(1_000);
-
-/** The holder's own last duty, unless it is far above the head or a vantage contradicts it. */
-const readOwnWatermark = async (
-  deps: Pick<Deps, 'clock' | 'records' | 'chains'>,
-  { config, lease, head }: WatermarkRequest,
-  signal: AbortSignal,
-): Promise<Watermark | null> => {
-  const duty = getDutyNumbering(config);
-  const holder = { validator: lease.validator, node: lease.holder };
-  const report = await readValidReport(deps, holder, signal);
-  const own = findOwnWatermark(lease, report);
-  if (own?.kind !== duty.kind) return null;
-  const record = {
-    lastDuty: own,
-    before: lease.watermark ?? null,
-    head: head ?? report?.height ?? null,
-  };
-  if (!isNearHead(record, duty, config.policy)) return null;
-  const signedAbove = await deps.chains.hasSignedAbove(
-    config,
-    getLastCoveredHeight(own, duty),
-    AbortSignal.any([signal, deps.clock.timeout(objectionMs)]),
-  );
-  return signedAbove === true ? null : own;
-};
+/** Leaves the rest of the function's timeout for the release. */
+const passMs = 8_000;
+const pollMs = durationMs(100);
 
 /**
- * The usual starting watermark needs the vantages, and their absence may be why the release failed.
- * @throws BatonError WatermarkUnknown.
+ * A term that was taken only to renew it has had no fence, so the holder may still be signing. Its
+ * relinquish brings the exact last duty, and on Solana the tower. Nothing is lost meanwhile: a guard
+ * cannot open the next term before it has closed this one.
+ * @returns the whole wait so far if it must go on, or else null.
  */
-const requireHolderWatermark = async (
-  deps: Pick<Deps, 'clock' | 'records' | 'chains' | 'tableCheck'>,
-  request: WatermarkRequest,
+const waitForRelinquish = async (
+  deps: Pick<Deps, 'clock' | 'records'>,
+  { config, lease, waitedMs }: { config: ValidatorConfig; lease: Lease; waitedMs: number },
   signal: AbortSignal,
-): Promise<Watermark> => {
-  const requireUsual = (): Promise<Watermark> =>
-    requireStartingWatermark(deps, { ...request, candidate: undefined }, signal);
-  if (request.head === null) {
-    return (await readOwnWatermark(deps, request, signal)) ?? requireUsual();
+): Promise<number | null> => {
+  const { clock } = deps;
+  const startedMs = clock.monotonicMs();
+  const holder = { validator: lease.validator, node: lease.holder };
+  for (let poll = 0; ; poll += 1) {
+    const report = await readValidReport(deps, holder, signal);
+    const passedMs = Math.max(poll * pollMs, elapsedMs(startedMs, clock.monotonicMs()));
+    // The holder may be lost, and a failover cannot begin before this execution has ended.
+    const isOverdue = waitedMs + passedMs >= config.timing.fenceDeadlineMs / 2;
+    if (report?.relinquished?.term === lease.term || isOverdue) return null;
+    if (passedMs >= passMs) return waitedMs + passedMs;
+    await clock.sleep(pollMs, signal);
   }
-  return requireUsual().catch(async (error: Error) => {
-    const own =
-      error.name === 'WatermarkUnknown' ? await readOwnWatermark(deps, request, signal) : null;
-    if (own === null) throw error;
-    return own;
-  });
 };
 
 /** After a planned term in place, a signer with a history for each key loses no duty. */
@@ -166,11 +136,20 @@ export const reinstate: Task<
       fix: `baton seal ${config.id} --key-file FILE`,
     });
   }
+  const { plan } = input;
+  if (plan?.candidate === lease.holder && !plan.lower && !plan.fencesHolder) {
+    const wait = { config, lease, waitedMs: input.waitedMs ?? 0 };
+    const waitedMs = lease.evidence ? null : await waitForRelinquish(deps, wait, signal);
+    if (waitedMs !== null && input.ifAlive === false) {
+      const sentence = `Waiting for ${input.holder} to report its last duty.`;
+      return { ...toOutput(lease.term), state: 'stopping', waitedMs, sentence };
+    }
+  }
   const reports = await requireSameTable(deps, { config, lease, relinquishes: true }, signal);
   requireNoOwnKey({ config, lease, reports }, 'CandidateNotReady');
   await logVotes(deps, { lease, reports }, signal);
 
-  const wasHealthy = input.plan?.kind === 'switchover';
+  const wasHealthy = plan?.kind === 'switchover';
   const [head, failedTrial] = await Promise.all([
     deps.chains.getHead(config, signal),
     findReasonToSpare(deps, { config, lease, reports }, signal),
@@ -178,11 +157,14 @@ export const reinstate: Task<
   ]);
   const lower = await getApprovedLowering(
     deps,
-    { config, lease, plan: input.plan, approvalId: input.approvalId },
+    { config, lease, plan, approvalId: input.approvalId },
     signal,
   );
-  const startingWatermark =
-    lower?.to ?? (await requireHolderWatermark(deps, { config, lease, head }, signal));
+  const choice = await requireStartingWatermark(
+    deps,
+    { config, lease, head, keepsHolder: true, lowered: lower?.to },
+    signal,
+  );
 
   // A reinstatement takes a term and releases a key, so the breaker applies.
   await requireClosedBreaker(deps, {}, signal);
@@ -190,7 +172,7 @@ export const reinstate: Task<
   const release = { config, vault, node, report, term: nextTerm(input.term) };
   const sealed = {
     ...(await sealForNode(deps, release, signal)),
-    ...stateContinuation(release, lease, input.plan, failedTrial),
+    ...stateContinuation(release, lease, plan, failedTrial),
   };
   const sealedWithHandover = lower
     ? withLowering(sealed, lease, lower)
@@ -200,15 +182,16 @@ export const reinstate: Task<
     reinstateWrite(input, {
       holder: lease.holder,
       sealed: sealedWithHandover,
-      watermark: startingWatermark,
+      watermark: choice.watermark,
       attempt,
     }),
     signal,
   );
   const output = toOutput(next.term);
-  if (!failedTrial) return output;
-  const note = `Any added key waits until you restart the holder's client, because ${failedTrial}.`;
-  return { ...output, sentence: `${output.sentence} ${note}` };
+  const note = failedTrial
+    ? ` Any added key waits until you restart the holder's client, because ${failedTrial}.`
+    : '';
+  return { ...output, sentence: `${output.sentence}${explainEstimate(choice)}${note}` };
 };
 
 export const handler = createStepHandler({ name: 'Reinstate', ...contract }, reinstate, {

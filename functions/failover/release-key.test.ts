@@ -236,7 +236,12 @@ describe('release-key', () => {
 describe('after the release', () => {
   const released = (): FakeWorld => {
     const world = new FakeWorld();
-    world.lease = fencing({ phase: 'RELEASED', holder: birch, releasedTerm: t(2) });
+    world.lease = fencing({
+      phase: 'RELEASED',
+      evidence: proof(),
+      holder: birch,
+      releasedTerm: t(2),
+    });
     return world;
   };
   const verifyInput = { ...driven, holder: birch, pass: 1, waitedMs: 0, baseline: null };

@@ -18,7 +18,7 @@ import { type releaseKey as contract, releaseKeyFunction } from './contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { checkRelease } from './check-release.ts';
-import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
+import { withHandover, requireStartingWatermark, explainEstimate } from './starting-watermark.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
 import { rehearse } from './rehearse.ts';
 
@@ -105,11 +105,12 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   const approved =
     head === null ? await deps.records.readApprovedTerm(config.id, signal) : undefined;
   const mayUseFew = mayUseFewVantages({ approved, lease, configHash });
-  const watermark = await requireStartingWatermark(
+  const choice = await requireStartingWatermark(
     deps,
     { config, lease, head, candidate: report, mayUseFew },
     signal,
   );
+  const { watermark } = choice;
   const { kind, term } = evidence;
   const [sealed] = await Promise.all([
     sealForNode(deps, { config, vault, node: candidate, report, term }, signal),
@@ -142,7 +143,7 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   return {
     holder: next.holder,
     watermark,
-    sentence: `Released the key to ${candidate.name} (${next.holder}) for term ${next.term}; it signs nothing at or below ${formatDuty(watermark)}.`,
+    sentence: `Released the key to ${candidate.name} (${next.holder}) for term ${next.term}; it signs nothing at or below ${formatDuty(watermark)}.${explainEstimate(choice)}`,
   };
 };
 

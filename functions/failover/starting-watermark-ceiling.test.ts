@@ -61,7 +61,7 @@ describe("the starting watermark's source is the holder's ceiling", () => {
       { isRestored: true, report: { rest: { table: 'table-2', term: 2 } } },
     ],
   ])('%s', async (_, testCase) => {
-    expect(await getStartingWatermark(testCase)).toEqual(mark(3_202, 40, 101));
+    expect((await getStartingWatermark(testCase)).watermark).toEqual(mark(3_202, 40, 101));
   });
 });
 
@@ -79,6 +79,6 @@ describe("the starting watermark's source is the head's epoch, when the ceiling"
     ['came with a restored table', { isRestored: true }],
     ['was written into another table', { report: { rest: { table: 'there', term: 2 } } }],
   ])('%s', async (_, testCase) => {
-    expect(await getStartingWatermark(testCase)).toEqual(mark(3_202, 100, 101));
+    expect((await getStartingWatermark(testCase)).watermark).toEqual(mark(3_202, 100, 101));
   });
 });

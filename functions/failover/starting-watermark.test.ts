@@ -20,7 +20,7 @@ const last = at(80, 0, 3);
  * The starting watermark after amber reported its last vote. The chain shows amber's signatures at
  * these heights, and a probe reads five blocks.
  */
-const getStartingWatermark = (options: {
+const getStartingWatermark = async (options: {
   signed: readonly number[];
   head: number;
   mark?: Watermark;
@@ -40,11 +40,8 @@ const getStartingWatermark = (options: {
     return options.head <= above + 5 ? false : null;
   };
   const chains = { ...deps.chains, hasSignedAbove };
-  return requireStartingWatermark(
-    { ...deps, chains },
-    { config: world.config, lease, head: options.head, candidate: undefined },
-    never,
-  );
+  const request = { config: world.config, lease, head: options.head };
+  return (await requireStartingWatermark({ ...deps, chains }, request, never)).watermark;
 };
 
 describe('the starting watermark after a node whose record shows its last vote', () => {
@@ -119,7 +116,7 @@ describe('the starting watermark with one of two vantages dead', () => {
     ['above the vantage, if the chain has advanced', { vantage: 90, candidate: 89 }, at(92)],
     ['above the candidate, if the vantage lags', { vantage: 80, candidate: 84 }, at(86)],
   ])('is %s', async (_, views, expected) => {
-    expect(await release(views)).toEqual(expected);
+    expect((await release(views)).watermark).toEqual(expected);
   });
   test.each<[string, Views]>([
     ['the proof names no last vote', { vantage: 90, candidate: 90, record: null }],

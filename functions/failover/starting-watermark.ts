@@ -5,23 +5,27 @@ import { isNearHead } from '../../core/failover/far-watermark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
 import { type NodeReport, getHandover } from '../../core/safety/report.ts';
+import { findOwnWatermark } from '../../core/safety/resumption.ts';
+import {
+  chooseStartingWatermark,
+  getPromisedSource,
+  type EstimateReason,
+  type NodeHeights,
+  type WatermarkChoice,
+} from '../../core/safety/starting-watermark.ts';
 import { locateGuard } from '../../core/safety/table-identity.ts';
 import {
-  boundLastDuty,
-  getLastCoveredHeight,
-  computeStartingWatermark,
+  maxOfKind,
   maxWatermark,
-  estimateWatermark,
-  getPromisedSource,
-  getWideMargin,
-  validateLastDuty,
-  type NodeHeights,
   type Watermark,
   formatDuty,
 } from '../../core/safety/watermark.ts';
 import { readValidReport } from '../queries/recorded-votes.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { checkRecord } from './check-record.ts';
+
+/** Gathers the facts for core/safety/starting-watermark.ts. */
 
 /** The error message for when no starting watermark can be determined. */
 const explainMissingWatermark = (head: number | null, { heights, maxLag }: NodeHeights): string => {
@@ -47,58 +51,12 @@ const readPromisedSource = async (
   return usesThisTable ? getPromisedSource(report, lease) : undefined;
 };
 
-/** Fewer blocks than one probe reads, which leaves room for blocks that arrive in the meantime. */
-const recentHeights = 3;
-
 interface ClaimedWatermark {
   readonly config: ValidatorConfig;
-  /** The last duty according to the proof. */
   readonly lastDuty: Watermark;
   readonly before: Watermark | null;
   readonly head: number | null;
 }
-
-/**
- * Returns the last duty that the proof names, unless the chain contradicts it. The chain may have
- * advanced further than a probe reads. In that case, if its newest blocks contain no signature, the
- * result is the higher of the head and the recorded duty.
- */
-const verifyAgainstChain = async (
-  { chains }: Pick<Deps, 'chains'>,
-  { config, lastDuty, before, head }: ClaimedWatermark,
-  signal: AbortSignal,
-): Promise<Watermark | undefined> => {
-  const duty = getDutyNumbering(config);
-  const end = getLastCoveredHeight(lastDuty, duty);
-  const signedAbove = await chains.hasSignedAbove(config, end, signal);
-  const verified = validateLastDuty({ lastDuty, before, signedAbove });
-  if (signedAbove !== null || head === null || duty.kind !== 'consensus') return verified;
-  const recent = await chains.hasSignedAbove(config, Math.max(end, head - recentHeights), signal);
-  const confirmed = validateLastDuty({ lastDuty, before, signedAbove: recent });
-  return confirmed && (maxWatermark(confirmed, estimateWatermark(head, duty)) ?? undefined);
-};
-
-/**
- * Checks the last duty that the proof names when only a minority of the vantages responds. The
- * candidate's node is the second view of the chain.
- */
-const verifyWithFewVantages = async (
-  { chains }: Pick<Deps, 'chains'>,
-  { config, lastDuty, before }: ClaimedWatermark,
-  nodes: NodeHeights,
-  signal: AbortSignal,
-): Promise<Watermark | undefined> => {
-  const duty = getDutyNumbering(config);
-  const end = getLastCoveredHeight(lastDuty, duty);
-  const results = await Promise.all(
-    config.vantages.map(({ name }) => chains.findSignature(config, name, end, signal)),
-  );
-  const heads = results.flatMap(({ head }) => head ?? []);
-  const signedAbove = results.some(({ signed }) => signed);
-  if (heads.length === 0 || !validateLastDuty({ lastDuty, before, signedAbove })) return undefined;
-  const margin = config.policy.watermarkMargin;
-  return boundLastDuty({ lastDuty, duty, head: Math.max(...heads), margin, nodes }) ?? undefined;
-};
 
 /** The highest head among the vantages that respond, however few. */
 export const findAnyHead = async (
@@ -152,72 +110,100 @@ const requireNearHead = (claimed: ClaimedWatermark): void => {
   );
 };
 
+interface WatermarkRequest {
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+  readonly head: number | null;
+  /** Its height is compared with the vantages', as is the fenced node's. */
+  readonly candidate?: NodeReport | undefined;
+  /** Approvers accept an estimate from a minority of the vantages. */
+  readonly mayUseFew?: boolean;
+  /** The holder gets the key again, so its guard's word needs no proof. */
+  readonly keepsHolder?: boolean;
+  readonly lowered?: Watermark | undefined;
+}
+
+/** The last duty according to the holder's disk. */
+const findRecord = (
+  { config, lease, keepsHolder }: WatermarkRequest,
+  report: NodeReport | undefined,
+  head: number | null,
+): Watermark | undefined => {
+  const { kind } = getDutyNumbering(config);
+  const claim = { config, before: lease.watermark ?? null, head };
+  const proven = maxOfKind(kind, [lease.evidence?.watermark]);
+  if (proven) requireNearHead({ ...claim, lastDuty: proven });
+  const own = keepsHolder === true ? maxOfKind(kind, [findOwnWatermark(lease, report)]) : null;
+  const isUsable =
+    own && isPlausible({ ...claim, head: head ?? report?.height ?? null, lastDuty: own });
+  return maxWatermark(proven, isUsable ? own : null) ?? undefined;
+};
+
+export type StartingWatermark = WatermarkChoice & { readonly watermark: Watermark };
+
 /**
- * The starting watermark for the next holder, which covers everything that the fenced node may have
- * signed.
- * @param options.candidate the candidate's report. Its height is compared with the vantages', as is
- * the fenced node's.
+ * The starting watermark of the next term, which covers everything that the holder may have signed.
  * @throws BatonError WatermarkUnknown.
  */
 export const requireStartingWatermark = async (
-  deps: Pick<Deps, 'records' | 'chains' | 'tableCheck'>,
-  options: {
-    readonly config: ValidatorConfig;
-    readonly lease: Lease;
-    readonly head: number | null;
-    readonly candidate: NodeReport | undefined;
-    /** Approvers accept an estimate from a minority of the vantages. */
-    readonly mayUseFew?: boolean;
-  },
+  deps: Pick<Deps, 'clock' | 'records' | 'chains' | 'tableCheck'>,
+  request: WatermarkRequest,
   signal: AbortSignal,
-): Promise<Watermark> => {
-  const { config, lease, head } = options;
-  const { policy } = config;
-  const duty = getDutyNumbering(config);
+): Promise<StartingWatermark> => {
+  const { config, lease, head, candidate, lowered } = request;
+  const { mayUseFew = false, keepsHolder = false } = request;
+  const { watermarkMargin: margin, maxLag } = config.policy;
   // A failed read throws, because the report may show a greater height than the vantages.
-  const [fencedReport, loggedVotes] = await Promise.all([
+  const [report, loggedVotes] = await Promise.all([
     readValidReport(deps, { validator: lease.validator, node: lease.holder }, signal),
     deps.records.votes.read(lease.validator, signal),
   ]);
-  const nodes = {
-    heights: [options.candidate?.height, fencedReport?.height],
-    maxLag: policy.maxLag,
-  };
-  const proofWatermark = lease.evidence?.watermark;
-  const lastDuty = proofWatermark?.kind === duty.kind ? proofWatermark : undefined;
-  const knownHead = head ?? options.candidate?.height ?? null;
-  if (lastDuty)
-    requireNearHead({ config, lastDuty, before: lease.watermark ?? null, head: knownHead });
-  const votes = [...loggedVotes, ...findVotes({}, [fencedReport])];
-  const before = raiseToVotes({ config, lease, head: knownHead }, votes);
-  const claimed = lastDuty && { config, lastDuty, before, head };
-  const canUseFew = head === null && typeof options.candidate?.height === 'number';
-  // In parallel, because each waits for the vantage that does not respond.
-  const [byMajority, byFew] = await Promise.all([
-    claimed && verifyAgainstChain(deps, claimed, signal),
-    claimed && canUseFew ? verifyWithFewVantages(deps, claimed, nodes, signal) : undefined,
-  ]);
-  const verified = byMajority ?? byFew;
-  const evidence = verified === undefined ? {} : { watermark: verified };
-  // The node's record may be too low but never too high, so it is a lower bound.
-  const lowerBound = maxWatermark(before, lastDuty ?? null);
-  const hasPromised = getPromisedSource(fencedReport, lease) !== undefined;
-  const usesFew = canUseFew && options.mayUseFew === true && verified === undefined;
-  const seenHead = usesFew ? await findAnyHead(deps, config, signal) : head;
-  const startingWatermark = computeStartingWatermark({
-    promised: hasPromised ? await readPromisedSource(deps, lease, signal) : undefined,
-    before: lowerBound,
-    duty,
-    evidence,
-    head: seenHead,
-    margin: usesFew ? getWideMargin(policy.watermarkMargin, policy.maxLag) : policy.watermarkMargin,
+  const nodes = { heights: [candidate?.height, report?.height], maxLag };
+  const knownHead = head ?? candidate?.height ?? null;
+  const record = lowered ? undefined : findRecord(request, report, knownHead);
+  const votes = [...loggedVotes, ...findVotes({}, [report])];
+  const usesFew = head === null && typeof candidate?.height === 'number';
+  const check = record && (await checkRecord(deps, { config, record, head, usesFew }, signal));
+  const needsHead = usesFew && mayUseFew && !check;
+  const fewHead = check?.fewHead ?? (needsHead ? await findAnyHead(deps, config, signal) : null);
+  const hasPromised = getPromisedSource(report, lease) !== undefined;
+  const choice = chooseStartingWatermark({
+    duty: getDutyNumbering(config),
+    head,
+    margin,
     nodes,
+    minority:
+      fewHead === null
+        ? undefined
+        : { head: fewHead, past: check?.fewPast, mayEstimate: mayUseFew },
+    before: raiseToVotes({ config, lease, head: knownHead }, votes),
+    record,
+    signedAbove: check?.signedAbove ?? null,
+    past: check?.past,
+    promised: hasPromised ? await readPromisedSource(deps, lease, signal) : undefined,
+    keepsHolder,
+    lowered,
   });
-  if (startingWatermark !== null) return startingWatermark;
+  const { watermark } = choice;
+  if (watermark !== null) return { ...choice, watermark };
+  const seenHead = head ?? (mayUseFew ? fewHead : null);
   throw new BatonError('WatermarkUnknown', explainMissingWatermark(seenHead, nodes), {
     field: 'vantages',
     fix: `Make sure that the vantages show the newest height, then: baton failover ${config.id}`,
   });
+};
+
+const estimateCauses: Readonly<Record<EstimateReason, string | null>> = {
+  // The usual case, which the kind of proof explains.
+  'no-record': null,
+  'stale-record': "the holder's record of its last duty is outdated, as on a restored disk",
+  'unchecked-record': "the vantages could not confirm the holder's record of its last duty",
+};
+
+/** A further sentence, if the watermark is higher than the holder's record led one to expect. */
+export const explainEstimate = (choice: WatermarkChoice): string => {
+  const cause = choice.isExact ? null : estimateCauses[choice.reason];
+  return cause === null ? '' : ` The starting watermark is an estimate, because ${cause}.`;
 };
 
 /**

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createChains } from '../../chains/queries/index.ts';
-import { birch, makeConfig, makeLease, run, t, v } from '../../test/support/core.ts';
+import { birch, makeConfig, makeLease, proof, run, t, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { createNearChain, getEpochStartMs, toAccount } from '../../test/system/watch/near-chain.ts';
 import { during, minutes } from '../../test/system/watch/rpc-network.ts';
@@ -36,7 +36,12 @@ const verifyMove = async (pool: string, releasedMs: number) => {
   });
   const slot = Number(await chains.getHead(world.config, never)) + 3;
   const term = { validator: v, term: t(2), claim: run('one'), holder: birch };
-  world.lease = makeLease({ ...term, phase: 'RELEASED', watermark: { kind: 'slot', slot } });
+  world.lease = makeLease({
+    ...term,
+    phase: 'RELEASED',
+    watermark: { kind: 'slot', slot },
+    evidence: proof(),
+  });
   const deps = { ...world.deps(), chains };
   requests = 0;
   let input = contract.input.parse({ ...term, pass: 1, waitedMs: 0, baseline: null });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { birch, makeLease, makeReport, run, t, v } from '../../test/support/core.ts';
+import { birch, makeLease, makeReport, run, t, v, proof } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { verify } from './verify.ts';
@@ -15,14 +15,17 @@ const input = {
 };
 
 /** The chain's newest commit with the validator's signature, from whichever node. */
-const verifyWith = (newest: number) => {
+const verifyWith = (newest: number, inPlace?: { readonly reportedTerm: number }) => {
   const world = new FakeWorld();
+  const armedTerm = t(inPlace?.reportedTerm ?? 1);
+  world.reports.set(birch, makeReport({ node: birch, signing: true, armedTerm }));
   world.lease = makeLease({
     term: t(2),
     phase: 'RELEASED',
     holder: birch,
     claim: run('one'),
     watermark: { kind: 'consensus', height: 101, round: 0, step: 3 },
+    ...(!inPlace && { evidence: proof() }),
   });
   const deps = world.deps();
   const chains = {
@@ -42,6 +45,13 @@ test('a signature of the previous holder that landed after the release does not 
 
 test('a signature above the starting watermark counts', async () => {
   expect(await verifyWith(102)).toMatchObject({ state: 'signing', baseline: 100 });
+});
+
+test.each([
+  [1, { state: 'pending', next: 'baton status hub-1' }],
+  [2, { state: 'signing' }],
+])('after a term in place, with a guard that reports term %i: %o', async (reportedTerm, result) => {
+  expect(await verifyWith(102, { reportedTerm })).toMatchObject(result);
 });
 
 test('a holder blocked by its watermark is reported as such, with the remedy', async () => {

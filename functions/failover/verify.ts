@@ -2,6 +2,7 @@ import type { SignatureSearch } from '../../chains/interface/probe.ts';
 import { getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
+import { blocksAttestations } from '../../core/failover/assess/check-source.ts';
 import { getVerifyLimitMs, longVerifyMs } from '../../core/failover/assess/unsettled.ts';
 import { endWithPeriod } from '../../core/format.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -18,6 +19,7 @@ import { checkHolderKeys } from './active-keys.ts';
 import { HolderMonitor } from './holder-monitor.ts';
 import { SignatureSearcher } from './signature-searcher.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
+import { findNoDuty } from '../../core/watch/cross-check.ts';
 
 const passMs = durationMs(3_000);
 const pollMs = durationMs(200);
@@ -27,7 +29,7 @@ const stalledMs = 10_000;
 /** A client that is still starting gets this many deadlines more: 20 minutes by default. */
 const maxStartDeadlines = 10;
 
-/** Stands in for the vantages that are away: the holder's guard is a second, independent source. */
+/** The holder's guard is a second source, and the only one that knows in which term it signs. */
 const reportsSigning = async (
   deps: Pick<Deps, 'records'>,
   { validator, holder, term }: Lease,
@@ -35,6 +37,40 @@ const reportsSigning = async (
 ): Promise<boolean> => {
   const report = await readValidReport(deps, { validator, node: holder }, signal);
   return report?.signing === true && report.armedTerm === term;
+};
+
+/** Outside the active set no signature can come, however well the holder works. */
+const isInactive = async (
+  { chains }: Pick<Deps, 'chains'>,
+  config: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const views = config.vantages.map(async ({ name }) => {
+    const { result } = await chains.probe(config, name, null, signal);
+    return { ...result, name, stillMs: 0 };
+  });
+  return findNoDuty(await Promise.all(views)) === 'inactive';
+};
+
+const isPowerOfTwo = (count: number): boolean => Number.isInteger(Math.log2(count));
+
+interface Block {
+  readonly message: string;
+  readonly next: string;
+}
+
+/** Ethereum: an attestation's source is the justified epoch, and must not be below the watermark's. */
+const explainSourceBlock = async (
+  { chains }: Pick<Deps, 'chains'>,
+  { config, source }: { readonly config: ValidatorConfig; readonly source: number },
+  signal: AbortSignal,
+): Promise<Block | null> => {
+  const justification = await chains.getJustification?.(config, signal);
+  if (!justification || !blocksAttestations(source, justification)) return null;
+  return {
+    message: `The chain has justified no epoch since ${justification.epoch}, and no node may attest until it justifies epoch ${source}.`,
+    next: `baton status ${config.id}`,
+  };
 };
 
 /**
@@ -45,8 +81,11 @@ const explainWatermarkBlock = async (
   deps: Pick<Deps, 'chains' | 'records'>,
   { config, lease }: { readonly config: ValidatorConfig; readonly lease: Lease },
   signal: AbortSignal,
-): Promise<{ readonly message: string; readonly next: string } | null> => {
+): Promise<Block | null> => {
   const watermark = lease.watermark;
+  if (watermark?.kind === 'eip3076') {
+    return explainSourceBlock(deps, { config, source: watermark.source }, signal);
+  }
   const awaited = watermark && (await deps.chains.findAwaitedDuty(config, signal));
   if (!awaited || awaited.kind !== watermark.kind || !covers(watermark, awaited)) return null;
   const explanation = `The chain waits for ${formatDuty(awaited)}, and the holder may sign nothing up to ${formatDuty(watermark)}.`;
@@ -72,6 +111,9 @@ const explainWatermarkBlock = async (
  * late signatures of the previous holder. If vantages are away, all others and the holder's guard
  * must agree. The deadline counts from the end of the client's start, and on Ethereum it applies
  * only once the holder has had duties.
+ *
+ * A holder that got its term without a fence may still be signing in the old one, with the old keys.
+ * Its signatures count only once its guard reports the new term.
  */
 export const verify: Task<
   typeof contract,
@@ -98,6 +140,8 @@ export const verify: Task<
   let doubt = await findDoubt(null);
   // Signatures from before the holder had the active keys are another node's.
   const keepsBaseline = doubt === null;
+  const holderName = getNodeName({ config }, input.holder);
+  let isInOldTerm = false;
   for (let poll = 0; poll < maxPolls; poll += 1) {
     const results = searcher.isDue(waitedMs()) ? await searcher.search(waitedMs(), signal) : [];
     const { above } = searcher;
@@ -106,9 +150,11 @@ export const verify: Task<
       head === null || (head <= (above ?? 0) && waitedMs() >= stalledMs);
     const isUndisputed =
       confirmations > 0 && results.every((result) => result.signed || isAway(result));
+    const isAgreed = confirmations >= config.policy.verdict.vantages;
     const isSigned =
-      confirmations >= config.policy.verdict.vantages ||
-      (isUndisputed && (await reportsSigning(deps, lease, signal)));
+      (isAgreed && lease.evidence !== undefined) ||
+      ((isAgreed || isUndisputed) && (await reportsSigning(deps, lease, signal)));
+    if (results.length > 0) isInOldTerm = isAgreed && !isSigned;
     if (isSigned) doubt ??= await findDoubt(above);
     if (isSigned && doubt === null) {
       deps.metrics.add('ReleaseToSignatureMs', waitedMs());
@@ -117,7 +163,7 @@ export const verify: Task<
         pass: input.pass + 1,
         waitedMs: waitedMs(),
         baseline: memory.height,
-        sentence: `${getNodeName({ config }, input.holder)} signs: ${confirmations} vantages see its signatures above ${above}.`,
+        sentence: `${holderName} signs: ${confirmations} vantages see its signatures above ${above}.`,
       };
     }
     hasMissedDuties = results.some(
@@ -141,6 +187,22 @@ export const verify: Task<
     (memory.searchedMs ?? waitedMs()) >=
     Math.max(limitMs, (memory.startingMs ?? 0) + verifyDeadlineMs);
   const { above } = searcher;
+  // A validator seldom enters the set within minutes, so this is checked less and less often.
+  const isIdle =
+    (isPowerOfTwo(input.pass) || isOverdue) &&
+    doubt === null &&
+    (await reportsSigning(deps, lease, signal)) &&
+    (await isInactive(deps, config, signal));
+  if (isIdle) {
+    return {
+      state: 'signing',
+      isIdle,
+      pass: input.pass + 1,
+      waitedMs: waitedMs(),
+      baseline: memory.height,
+      sentence: `No duty is due, because ${config.id} is not in the active set. The guard of ${holderName} is ready to sign in term ${lease.term}.`,
+    };
+  }
   if (!keepsBaseline) memory.height = null;
   const search =
     above === null
@@ -149,7 +211,7 @@ export const verify: Task<
   const progress =
     doubt === null
       ? search
-      : `No signature counts as that of ${getNodeName({ config }, input.holder)}: ${endWithPeriod(doubt)}`;
+      : `No signature counts as that of ${holderName}: ${endWithPeriod(doubt)}`;
   const block =
     isOverdue || failure ? await explainWatermarkBlock(deps, { config, lease }, signal) : null;
   return {
@@ -160,6 +222,10 @@ export const verify: Task<
     ...(failure && !block && { failure: endWithPeriod(failure) }),
     next: block?.next ?? null,
     sentence: block ? `${progress} ${block.message}` : progress,
+    ...(isInOldTerm && {
+      next: `baton status ${config.id}`,
+      sentence: `${holderName} still signs, but its guard has not reported term ${lease.term}, so it may have the old keys.`,
+    }),
   };
 };
 

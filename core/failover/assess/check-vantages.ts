@@ -2,7 +2,7 @@ import { nodeName } from '../../config/config.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { isMidMove } from '../../safety/resumption.ts';
-import { getWideMargin } from '../../safety/watermark.ts';
+import { getWideMargin } from '../../safety/starting-watermark.ts';
 import { getReadiness, moveKinds } from '../readiness/standby.ts';
 import type { AssessInput } from './assess-input.ts';
 import { askInstead, refuse, toResult, type PreconditionResult } from './check-result.ts';

@@ -218,6 +218,19 @@ test('a holder that relinquished its term gets a new one, without a fence', asyn
   expect(states).not.toContain('Fence');
 });
 
+test('Reinstate is repeated while the holder stops, and only then gets the time so far', async () => {
+  const stopping = { ...reinstated, term: 2, state: 'stopping', waitedMs: 8_000 };
+  const { result, calls } = await execute({
+    TakeTerm: [{ state: 'taken', ...driven, holder: amber, candidate: amber, sentence: 'Took.' }],
+    Reinstate: [stopping, reinstated],
+  });
+  expect(result).toMatchObject({ status: 'SUCCEEDED', output: { holder: amber, term: 3 } });
+  expect(sentTo(calls, 'Reinstate').map(({ term, waitedMs }) => [term, waitedMs])).toEqual([
+    [2, undefined],
+    [2, 8_000],
+  ]);
+});
+
 describe('a release that fails', () => {
   const switchover = { ...proceed, plan: { ...proceed.plan, kind: 'switchover' } };
   const failing = (error: string): Script => ({

@@ -5,13 +5,13 @@ export const watermarkBugs: readonly Bug[] = [
   {
     name: 'previous-watermark-is-forgotten',
     story: 'The new watermark ignores a higher one in the lease.',
-    edits: [edit('core/safety/watermark.ts', 'maxWatermark(options.before, reached)', 'reached')],
+    edits: [edit('core/safety/starting-watermark.ts', 'maxWatermark(known, reached)', 'reached')],
     catchers: [quick('watermark')],
   },
   {
     name: 'margin-dropped',
     story: 'No margin is added to the head, although the vantages may lag behind the holder.',
-    edits: [edit('core/safety/watermark.ts', '+ options.margin;', ';')],
+    edits: [edit('core/safety/starting-watermark.ts', '(raised + lead, duty)', '(raised, duty)')],
     catchers: [quick('watermark')],
   },
   {
@@ -43,9 +43,9 @@ export const watermarkBugs: readonly Bug[] = [
     story: "If the head is unknown, the previous term's watermark is used.",
     edits: [
       edit(
-        'core/safety/watermark.ts',
-        'reached === null ? null : maxWatermark(options.before, reached)',
-        'maxWatermark(options.before, reached)',
+        'core/safety/starting-watermark.ts',
+        'return { watermark: null, isExact',
+        'return { watermark: known, isExact',
       ),
     ],
     catchers: [quick('watermark')],

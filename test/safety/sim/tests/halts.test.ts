@@ -56,10 +56,10 @@ test('an estimate in place of a reported vote is not exempt', async () => {
   expect(await run(switchOver, distrustVote)).toEqual(needless);
 });
 
-test('a term in place on a healthy holder is never exempt', async () => {
+test('a term in place on a healthy holder halts nothing', async () => {
   const renew = (world: World): void => {
     const options = { kind: 'switchover', inPlace: true, reason: 'A test.', wait: false } as const;
     void failover(world.operators.createContext(robin), world.config.id, options);
   };
-  expect(await run(renew)).toBeOneOf([needless, { ...passed, result: 'recovered' }]);
+  expect(await run(renew)).toEqual({ ...passed, result: 'recovered' });
 });
