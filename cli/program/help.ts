@@ -72,7 +72,7 @@ const rareOptions: Readonly<Record<string, readonly string[]>> = {
   protect: ['--from', '--profiles', '--boundaries'],
   retire: ['--from', '--profiles'],
   seal: ['--accept-floor', '--raw'],
-  apply: ['--accept-floor', '--reclaim'],
+  apply: ['--accept-floor', '--reclaim', '--relaunched'],
   upgrade: ['--canary', '--allow-older', '--from', '--profiles', '--boundaries'],
   cost: ['--block-seconds'],
 };

@@ -1,30 +1,54 @@
 import { expect, test } from 'vitest';
 import { expectRefusal, oneKey } from '../../test/support/admission.ts';
 import { at, fencing, makeLease, v } from '../../test/support/core.ts';
-import { maxOfKind, needsRaise, planWatermark, requireUsableLane } from './watermark.ts';
+import { needsRaise, planWatermark, requireUsableLane, listInherited } from './watermark.ts';
 
 const low = at(10, 0, 3);
 const middle = at(20, 0, 3);
 const high = at(30, 0, 3);
 const slot = { kind: 'slot', slot: 99 } as const;
+const estimate = at(30, 2_147_483_647, 3);
+const duty = { kind: 'consensus' } as const;
 const vault = { watermark: middle };
-
-test('the highest watermark ignores those of other chains', () => {
-  expect(maxOfKind('consensus', [low, null, high, slot, undefined, middle])).toEqual(high);
-  expect(maxOfKind('consensus', [slot])).toBeNull();
-});
 
 test.each([
   ['a key that it has', {}, true, low, low],
   ['a staged key', { staged: vault }, true, middle, middle],
   ['a silent key', { mustBeSilent: oneKey }, true, middle, middle],
-  ['a key whose silence is unconfirmed', { mustBeSilent: oneKey }, false, middle, high],
+  ['a key whose silence is unconfirmed', { mustBeSilent: oneKey }, false, middle, estimate],
   ['a key in KMS', { mustBeSilent: oneKey, vault: undefined }, true, low, low],
-  ['a key with its own lane', { config: { ...oneKey, custody: 'gate' } }, true, low, high],
+  ['a key with its own lane', { config: { ...oneKey, custody: 'gate' } }, true, low, estimate],
 ] as const)('the starting watermark for %s', (_, change, isSilent, recorded, floor) => {
   const joining = { config: oneKey, vault, staged: undefined, mustBeSilent: null, ...change };
-  const history = { signedBefore: [low], floor: high, isSilent };
-  expect(planWatermark('consensus', joining, history)).toEqual({ recorded, floor });
+  const history = { signedBefore: [low], start: { head: 28, carried: null }, isSilent };
+  expect(planWatermark(duty, joining, history)).toEqual({ recorded, floor });
+});
+
+test.each([
+  ['a client that signed after its export', { head: 5, carried: high }, high],
+  ['a key that is not new', undefined, low],
+])('the starting watermark after %s', (_, start, floor) => {
+  const joining = { config: oneKey, vault, staged: undefined, mustBeSilent: null };
+  const history = { signedBefore: [low], start, isSilent: false };
+  expect(planWatermark(duty, joining, history).floor).toEqual(floor);
+});
+
+test.each([
+  ['vantages that may only lag', true, {}, 22, false],
+  ['a former owner that changed its network', false, { hasChangedNetwork: true }, 22, false],
+  ['heights that continue', true, { hasChangedNetwork: true }, 23, false],
+  ['a node that shows that they do', true, { hasChangedNetwork: true, nodeHeight: 23 }, 9, false],
+  ['a node that lags', true, { hasChangedNetwork: true, nodeHeight: 9 }, 23, false],
+  ['a stated relaunch', false, { nodeHeight: 30 }, 22, true],
+  ['a stated relaunch that has caught up', true, {}, 23, true],
+  ['no head', true, {}, null, true],
+  ['another kind of chain', true, { watermarks: [slot] }, 9, true],
+])('with %s, watermarks are inherited: %s', (_, isInherited, signs, head, isRelaunched) => {
+  const former = { watermarks: [low, high], hasChangedNetwork: false, nodeHeight: null, ...signs };
+  const network = { duty, head, policy: { maxLag: 5, watermarkMargin: 2 } };
+  expect(listInherited(former, network, isRelaunched)).toEqual(
+    isInherited ? former.watermarks : [],
+  );
 });
 
 test.each([

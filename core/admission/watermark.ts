@@ -1,7 +1,16 @@
+import type { Policy } from '../config/config.ts';
 import { BatonError } from '../errors.ts';
+import { getBlockedUntilHeight } from '../failover/far-watermark.ts';
 import type { Arbiter } from '../safety/arbiter.ts';
 import type { Lease } from '../safety/lease.ts';
-import { covers, formatDuty, maxWatermark, type Watermark } from '../safety/watermark.ts';
+import { chooseStartingWatermark } from '../safety/starting-watermark.ts';
+import {
+  covers,
+  formatDuty,
+  maxOfKind,
+  type Watermark,
+  type DutyNumbering,
+} from '../safety/watermark.ts';
 import type { KeyPlan } from './plan.ts';
 
 /**
@@ -9,25 +18,53 @@ import type { KeyPlan } from './plan.ts';
  * cover those duties.
  */
 
-/** Ignores watermarks of another kind of chain. */
-export const maxOfKind = (
-  kind: Watermark['kind'],
-  watermarks: readonly (Watermark | null | undefined)[],
-): Watermark | null => {
-  let result: Watermark | null = null;
-  for (const watermark of watermarks) {
-    if (watermark?.kind === kind) result = maxWatermark(result, watermark);
-  }
-  return result;
+/** What a validator that had the keys before may have signed. */
+export interface FormerDuties {
+  readonly watermarks: readonly Watermark[];
+  /** Its last change was to the name of its network, so its watermarks may be from the old one. */
+  readonly hasChangedNetwork: boolean;
+  /** The highest that one of its healthy nodes has reported on the present network. */
+  readonly nodeHeight: number | null;
+}
+
+interface Network {
+  readonly duty: DutyNumbering;
+  readonly policy: Pick<Policy, 'maxLag' | 'watermarkMargin'>;
+  readonly head: number | null;
+}
+
+/**
+ * A watermark does not name its network. But a guard signs only near its node's head, so a former
+ * owner has signed nothing on a network that has never reached its watermark. Lagging vantages look
+ * the same, so there must be a further sign of a relaunch.
+ * @param isRelaunched the operator states it, or has done so when this validator got the keys.
+ */
+export const listInherited = (
+  { watermarks, hasChangedNetwork, nodeHeight }: FormerDuties,
+  { duty, policy, head }: Network,
+  isRelaunched: boolean,
+): readonly Watermark[] => {
+  const highest = maxOfKind(duty.kind, watermarks);
+  if (highest === null || head === null || !(isRelaunched || hasChangedNetwork)) return watermarks;
+  const reached = isRelaunched ? head : Math.max(head, nodeHeight ?? head);
+  const lead = getBlockedUntilHeight(highest, duty) - reached;
+  return lead > policy.maxLag + policy.watermarkMargin ? [] : watermarks;
 };
 
 export interface PastDuties {
   /** What former owners of the keys may have signed. */
   readonly signedBefore: readonly Watermark[];
-  /** The head of the chain plus a margin, if the validator gets a key that is new to it. */
-  readonly floor?: Watermark | undefined;
-  /** The chain has confirmed that the new keys are silent. */
+  /** Set if the validator gets a key that is new to it. */
+  readonly start?: StartingPoint | undefined;
+  /** The chain shows that the new keys are silent, or have never had a duty. */
   readonly isSilent: boolean;
+}
+
+export interface StartingPoint {
+  /** Read after the chain was checked for silence. */
+  readonly head: number;
+  /** What a client signed between its sealed export and its hand-over. */
+  readonly carried: Watermark | null;
 }
 
 type JoiningKey = Pick<KeyPlan, 'config' | 'mustBeSilent'> &
@@ -35,17 +72,19 @@ type JoiningKey = Pick<KeyPlan, 'config' | 'mustBeSilent'> &
 
 /** @returns what the keys are known to have signed, and the watermark to start from. */
 export const planWatermark = (
-  kind: Watermark['kind'],
+  duty: DutyNumbering,
   { config, vault, staged, mustBeSilent }: JoiningKey,
-  history: PastDuties,
+  { signedBefore, start, isSilent }: PastDuties,
 ): { recorded: Watermark | null; floor: Watermark | null } => {
   // The starting watermark already covers the imported state of a key that the validator has,
   // unless operators lowered it on purpose.
-  const imported = (staged ?? mustBeSilent) ? vault?.watermark : undefined;
-  const recorded = maxOfKind(kind, [imported, ...history.signedBefore]);
-  // All keys share the lease's watermark, so the margin would cost the others duties at the next move.
-  if (config.custody === 'release' && history.isSilent) return { recorded, floor: recorded };
-  return { recorded, floor: maxOfKind(kind, [recorded, history.floor]) };
+  const imported = [(staged ?? mustBeSilent) ? vault?.watermark : undefined, ...signedBefore];
+  const facts = { duty, head: start?.head ?? null, margin: config.policy.watermarkMargin };
+  const recorded = chooseStartingWatermark({ ...facts, imported, isSilent: true }).watermark;
+  // All keys share the lease's watermark, so the margin would cost the others duties.
+  if (!start || (config.custody === 'release' && isSilent)) return { recorded, floor: recorded };
+  const { watermark } = chooseStartingWatermark({ ...facts, imported: [recorded, start.carried] });
+  return { recorded, floor: watermark };
 };
 
 /** @throws BatonError StillInUse if the watermark is too low, but a failover is under way. */

@@ -5,7 +5,8 @@ import { BatonError } from '../../../core/errors.ts';
 import { planRaise, type Lane } from '../../../core/safety/arbiter.ts';
 import { attemptId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
-import { findLastPossibleDuty, type Watermark } from '../../../core/safety/watermark.ts';
+import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import { forEachLane } from '../../operations/arbiter-lanes.ts';
 import type { Context } from '../../operations/context.ts';
 
@@ -51,9 +52,8 @@ export const raiseArbiter = async (
   reports: readonly (NodeReport | undefined)[],
 ): Promise<Watermark> => {
   const { watermarkMargin: margin, maxLag } = config.policy;
-  const floor = findLastPossibleDuty({
+  const { watermark: floor } = chooseStartingWatermark({
     duty: getDutyNumbering(config),
-    evidence: {},
     head: await context.chains.getHead(config, context.clock.timeout(getQueryMs(config))),
     margin,
     nodes: { heights: reports.map((report) => report?.height), maxLag },

@@ -23,6 +23,10 @@ export const registerApply = (program: Program, run: Run): void => {
       'accept watermarks far above the chain head; give the heights that apply reported, comma-separated',
     )
     .option(
+      '--relaunched',
+      'the chain has restarted at a lower height: inherit no watermark from a former id of the key',
+    )
+    .option(
       '--reclaim <validators>',
       'enrol keys that were exported under these ids and are fenced in the other stack, comma-separated',
     )

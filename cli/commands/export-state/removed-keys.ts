@@ -3,7 +3,6 @@ import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 import { describeKeys, hasKeySet } from '../../../core/admission/keys.ts';
 import { hasOpened } from '../../../core/admission/owners.ts';
-import { maxOfKind } from '../../../core/admission/watermark.ts';
 import { nodeName, type ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
@@ -16,6 +15,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import {
   formatDuty,
   getLastCoveredHeight,
+  maxOfKind,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
 import { requireSameTable } from '../../../functions/queries/table-identity.ts';

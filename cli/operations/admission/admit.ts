@@ -10,9 +10,11 @@ import {
   type KeyPlan,
 } from '../../../core/admission/plan.ts';
 import { requireSafeTable } from '../../../core/admission/table.ts';
+import { listInherited, type FormerDuties } from '../../../core/admission/watermark.ts';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { toRecordedVotes } from '../../../core/safety/recorded-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -35,6 +37,7 @@ import {
   warnUnused,
   type SelectedKey,
 } from './select-key.ts';
+import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 
 /**
  * The admission check. Every command that can lead a key to a node, revive a lease or take a key out
@@ -235,7 +238,27 @@ export interface ClaimedWrite<T> {
   readonly prepare?: (signedBefore: readonly Watermark[]) => Promise<void>;
   /** The one conditional write that gives the validator its keys. It throws if it is refused. */
   readonly commit: () => Promise<T>;
+  /** The operator states that the chain has begun anew since the former owners signed. */
+  readonly relaunched?: boolean | undefined;
 }
+
+/** What the former owners may have signed on this validator's network. */
+const readInherited = async (
+  { chains, clock }: Context,
+  { config, purpose, mustBeSilent }: Admission,
+  {
+    owners,
+    relaunched,
+  }: { readonly owners: readonly FormerDuties[]; readonly relaunched: boolean },
+): Promise<Watermark[]> => {
+  // A retired owner keeps listing its keys, so it comes up in each later admission too.
+  const hasKeysAlready = purpose === 'change' ? mustBeSilent === null : purpose !== 'enrol';
+  const isRelaunched = relaunched || hasKeysAlready;
+  const needsHead = owners.some(({ hasChangedNetwork }) => hasChangedNetwork || isRelaunched);
+  const head = needsHead ? await chains.getHead(config, clock.timeout(getQueryMs(config))) : null;
+  const network = { duty: getDutyNumbering(config), policy: config.policy, head };
+  return owners.flatMap((owner) => listInherited(owner, network, isRelaunched));
+};
 
 /**
  * Claims the keys, shuts out their former owners, writes, and installs a staged key.
@@ -244,7 +267,7 @@ export interface ClaimedWrite<T> {
 export const withClaims = async <T>(
   context: Context,
   admission: Admission,
-  { prepare, commit }: ClaimedWrite<T>,
+  { prepare, commit, relaunched = false }: ClaimedWrite<T>,
 ): Promise<T> => {
   const { config, query, index, removed, derived } = admission;
   const { keys, takeovers } = await requireNoOtherOwner(context, index, query);
@@ -261,14 +284,13 @@ export const withClaims = async <T>(
   let result: T;
   try {
     await claims.take([...keys, ...leaving]);
-    const signedBefore: Watermark[] = [];
-    for (const takeOver of takeovers) {
-      signedBefore.push(...(await takeOver()).filter((watermark) => watermark !== undefined));
-    }
+    const owners: FormerDuties[] = [];
+    for (const takeOver of takeovers) owners.push(await takeOver());
+    const signedBefore = await readInherited(context, admission, { owners, relaunched });
+    await prepare?.(signedBefore);
     // The starting watermark may be lowered later, but never below these votes.
     const votes = signedBefore.flatMap((watermark) => toRecordedVotes(null, watermark));
     await context.records.votes.append(config.id, votes);
-    await prepare?.(signedBefore);
     await keepDisplacedBoxes(context, config, admission);
     isCommitting = true;
     result = await commit();

@@ -8,7 +8,6 @@ import {
 import type { Batch, Vault } from '../../../adapters/aws/stores/vault.ts';
 import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
 import { formatMergeCommand } from '../../../core/admission/keys.ts';
-import { maxOfKind } from '../../../core/admission/watermark.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { followsIdentity } from '../../../core/guard/builds.ts';
@@ -18,6 +17,7 @@ import { readBatches, requireRoom } from '../seal/add-keys.ts';
 import { formatFirstFew } from '../seal/read-key.ts';
 import { listPublicKeys } from '../seal/chain-keys.ts';
 import { restoreBatches, selectUnused, splitVault } from './unused-keys.ts';
+import { maxOfKind } from '../../../core/safety/watermark.ts';
 
 /** Fits a sealed set of keys to an edited configuration, without opening a box. */
 

@@ -13,6 +13,9 @@ import {
   type KeyIndex,
   type OwnerQuery,
 } from '../../../core/admission/owners.ts';
+import { classifyChange } from '../../../core/admission/plan.ts';
+import { getHealthyHeight } from '../../../core/admission/silence.ts';
+import type { FormerDuties } from '../../../core/admission/watermark.ts';
 import { KeyClaims, type KeyClaim } from '../../../adapters/aws/stores/key-claims.ts';
 import { isExported, type Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import { isReleaseOf } from '../../../adapters/aws/stores/term-keys.ts';
@@ -26,6 +29,7 @@ import type { Lease } from '../../../core/safety/lease.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { type Watermark, formatDuty } from '../../../core/safety/watermark.ts';
 import { readAllVotes } from '../../../functions/queries/recorded-votes.ts';
+import { readReports } from '../../../functions/queries/reports.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
 import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
@@ -33,6 +37,7 @@ import type { Context } from '../context.ts';
 import { findAwaitedVote } from './awaited-vote.ts';
 import { requireRemovable } from './handed-over.ts';
 import { isKeySetStale, listBoxedKeys, listKeys } from '../seal/chain-keys.ts';
+import { listDifferentSettings } from '../../../core/guard/settings-digest.ts';
 
 export type OwnerContext = Pick<
   Context,
@@ -47,7 +52,7 @@ export interface ClaimedKey extends ChainKey {
 }
 
 /** Shuts a former owner out permanently. @returns what it may have signed. */
-export type Takeover = () => Promise<readonly (Watermark | undefined)[]>;
+type Takeover = () => Promise<readonly (Watermark | undefined)[]>;
 
 interface Owner {
   readonly config: ValidatorConfig;
@@ -167,6 +172,33 @@ const requireFenced = async (
   };
 };
 
+/** The signs that a former owner's watermarks belong to another network. */
+const readNetworkSigns = async (
+  context: OwnerContext,
+  id: ValidatorId,
+): Promise<Omit<FormerDuties, 'watermarks'>> => {
+  const config = (await readOwner(context, id))?.config;
+  const before = config && (await context.records.past.readPrevious(id, hashJson(config)));
+  const withKeys = (one: ValidatorConfig) => ({ config: one, keys: listKeys(one) });
+  if (
+    !before ||
+    isDaemon(config) ||
+    classifyChange(withKeys(before), withKeys(config)) !== 'rename'
+  ) {
+    return { hasChangedNetwork: false, nodeHeight: null };
+  }
+  const nodes = config.nodes.map((node) => node.id);
+  const reports = await readReports(context, id, nodes, context.clock.timeout(readMs));
+  const heights = Object.values(reports)
+    .filter((report) => report !== undefined)
+    .filter(({ build }) => !listDifferentSettings(config, build).includes('chain.chainId'))
+    .flatMap((report) => getHealthyHeight(report) ?? []);
+  return {
+    hasChangedNetwork: true,
+    nodeHeight: heights.length === 0 ? null : Math.max(...heights),
+  };
+};
+
 /**
  * Reads only.
  * @returns the claims as they were read, and a takeover for each former owner.
@@ -176,10 +208,16 @@ export const requireNoOtherOwner = async (
   context: OwnerContext,
   index: KeyIndex,
   query: OwnerQuery,
-): Promise<{ keys: ClaimedKey[]; takeovers: Takeover[] }> => {
+): Promise<{ keys: ClaimedKey[]; takeovers: (() => Promise<FormerDuties>)[] }> => {
   const keys = await readClaims(context, query.keys);
   const byOwner = groupByOwner(index, query, keys);
-  const takeovers: Takeover[] = [];
-  for (const [id, owned] of byOwner) takeovers.push(await requireFenced(context, query, id, owned));
+  const takeovers: (() => Promise<FormerDuties>)[] = [];
+  for (const [id, owned] of byOwner) {
+    const takeOver = await requireFenced(context, query, id, owned);
+    takeovers.push(async () => ({
+      watermarks: (await takeOver()).filter((watermark) => watermark !== undefined),
+      ...(await readNetworkSigns(context, id)),
+    }));
+  }
   return { keys, takeovers };
 };

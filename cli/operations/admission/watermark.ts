@@ -1,19 +1,27 @@
 import {
-  maxOfKind,
+  hasKeySet,
+  listNamedKeys,
+  narrowToKeys,
+  toChainKeys,
+} from '../../../core/admission/keys.ts';
+import {
   needsRaise,
   planWatermark,
   requireUsableLane,
   type PastDuties,
 } from '../../../core/admission/watermark.ts';
+import { RoundCache } from '../../../chains/queries/index.ts';
 import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { attemptId } from '../../../core/safety/ids.ts';
 import { raiseWatermark } from '../../../core/safety/lease.ts';
-import type { Watermark } from '../../../core/safety/watermark.ts';
+import { maxOfKind, type Watermark } from '../../../core/safety/watermark.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { forEachLane, readLastLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
+import { checkEpochSilence } from './epoch-silence.ts';
 import type { Admission } from './admit.ts';
 
 export const highestWatermark = (
@@ -21,13 +29,17 @@ export const highestWatermark = (
   watermarks: readonly (Watermark | null | undefined)[],
 ): Watermark | null => maxOfKind(getDutyNumbering(config).kind, watermarks);
 
+export type CheckWatermark = (watermark: Watermark) => Promise<void>;
+
 const raiseLeaseWatermark = async (
   { lease: leases }: Context,
   { id }: ValidatorConfig,
   floor: Watermark,
+  check: CheckWatermark | undefined,
 ): Promise<void> => {
   const lease = await leases.read(id);
   if (!lease || !needsRaise(id, lease, floor)) return;
+  await check?.(floor);
   const attempt = attemptId.parse(`raise-floor/${randomHex(8)}`);
   await leases.mustWrite(raiseWatermark(lease, { watermark: floor, attempt }));
 };
@@ -58,15 +70,37 @@ const openLanes = async (
   });
 };
 
+/** A key that is not active has had no duty, so only the others must have missed theirs. */
+const areActiveKeysSilent = async (
+  context: Context,
+  { mustBeSilent: joining }: Admission,
+): Promise<boolean> => {
+  if (!joining || !hasKeySet(joining)) return false;
+  const signal = context.clock.timeout(getQueryMs(joining));
+  const found = await context.chains.findActiveKeys?.(
+    joining,
+    listNamedKeys(joining.chain),
+    signal,
+  );
+  if (!found) return false;
+  if (found.size === 0) return true;
+  const active = narrowToKeys(joining, toChainKeys(joining, [...found]));
+  return (await checkEpochSilence(context, active, new RoundCache())).state === 'stopped';
+};
+
+/** @param check may refuse a watermark that is about to be written. */
 export const raiseStartingWatermark = async (
   context: Context,
   admission: Admission,
   history: PastDuties,
+  check?: CheckWatermark,
 ): Promise<void> => {
   const { config, mustBeSilent } = admission;
-  const { recorded, floor } = planWatermark(getDutyNumbering(config).kind, admission, history);
+  const isSilent = history.isSilent || (await areActiveKeysSilent(context, admission));
+  const duty = getDutyNumbering(config);
+  const { recorded, floor } = planWatermark(duty, admission, { ...history, isSilent });
   if (!floor) return;
-  if (config.custody === 'release') return raiseLeaseWatermark(context, config, floor);
+  if (config.custody === 'release') return raiseLeaseWatermark(context, config, floor, check);
   if (!mustBeSilent) return;
   const stored = (await context.records.readConfig(config.id))?.config;
   if (stored && (await readLastLane(context, stored))?.phase === 'closed') {
@@ -74,5 +108,6 @@ export const raiseStartingWatermark = async (
       fix: 'Enrol the keys under another id: docs/advanced.md#active-active-signing.',
     });
   }
+  await check?.(floor);
   await openLanes(context, mustBeSilent, { recorded, floor });
 };

@@ -29,7 +29,7 @@ import {
   withWatermarkWarning,
   type FarWatermark,
 } from '../plan/watermarks.ts';
-import { readStartingWatermarks, writePlan } from './write-plan.ts';
+import { readStartingPoints, writePlan } from './write-plan.ts';
 import type { applyJson } from './json.ts';
 import { finishChanges } from './finish.ts';
 import { reviewGuardFiles } from '../nodes/review-files.ts';
@@ -49,6 +49,8 @@ export interface ApplyOptions extends DiffOptions {
   readonly plan?: string;
   /** Accepts a starting watermark far above the chain head, by the height that `apply` reported. */
   readonly acceptFloor?: string;
+  /** The chain has begun anew, so what the keys' former owners signed does not bind them on it. */
+  readonly relaunched?: boolean;
   /** Exported validators, comma-separated, whose key has been fenced in the other stack. */
   readonly reclaim?: string;
   /** The caller goes on to test the fences of each validator that it prepares. */
@@ -153,7 +155,7 @@ export const apply = async (
   const admissions = await admit(context, stored, options);
   const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
   const newKeys = admissions.filter(({ mustBeSilent }) => mustBeSilent);
-  for (const { warning } of (await readStartingWatermarks(context, newKeys)).values()) {
+  for (const { warning } of (await readStartingPoints(context, newKeys)).values()) {
     if (warning !== null) context.output.progress(`! ${warning}`);
   }
   const planned = await withRollouts(
@@ -200,12 +202,13 @@ export const apply = async (
     exitCode: 4,
   };
   if (!(await confirmChanges(context, { ...stored, changes }, options))) return refused;
-  for (const watermark of far.values()) {
-    await requireAccepted(context, watermark, {
-      accepted: options.acceptFloor,
-      mayPrompt: !options.yes,
-    });
-  }
+  const acceptance = { accepted: options.acceptFloor, mayPrompt: !options.yes };
+  for (const watermark of far.values()) await requireAccepted(context, watermark, acceptance);
+  const accept = async (validator: string, final: FarWatermark): Promise<void> => {
+    const shown = far.get(validator);
+    const isAccepted = shown !== undefined && !shown.isNotice && final.height <= shown.height;
+    if (!isAccepted) await requireAccepted(context, final, acceptance);
+  };
   if (handOver && newKeys.some(({ config }) => config.id !== handOver.config.id)) {
     throw new BatonError('InputInvalid', `${file} gives a new key to another validator too`, {
       field: '--wait',
@@ -217,15 +220,16 @@ export const apply = async (
     confirmSilence(context, admissions, { ...options, attest: statement }));
   if (silence === 'declined') return refused;
   // The operator may have taken an hour, and the old signer may have signed until a moment ago.
-  const watermarks = await readStartingWatermarks(context, newKeys);
-  const job = { ...options, watermarks, statement: attest, isSilent: silence === 'confirmed' };
+  const starts = await readStartingPoints(context, newKeys);
+  const isSilent = silence === 'confirmed';
+  const job = { ...options, starts, accept, statement: attest, isSilent };
   if (handOver && !(await isPlanCurrent(context, file, options, stored))) {
     const own = await narrowPlan(context, file, { config: handOver.config, hashes });
     // Another validator may have claimed the key meanwhile.
     const readmitted = await admit(context, own, options);
     const lines = await writePlan(context, own, readmitted, {
       ...job,
-      watermarks: await readStartingWatermarks(context, readmitted),
+      starts: await readStartingPoints(context, readmitted),
     });
     const rest = `! ${file} or the fleet changed during the wait. For the rest, run: baton plan ${file}`;
     return {

@@ -2,29 +2,29 @@ import type { Admission } from '../admission/admit.ts';
 import type { Context } from '../context.ts';
 import type { Changes } from '../plan/changes.ts';
 import { readFleetAfter } from '../plan/fleet-after.ts';
+import type { FarWatermark } from '../plan/watermarks.ts';
 import { writeMonitored } from './write-monitored.ts';
-import {
-  readStartingWatermark,
-  writeChange,
-  writeEnrolment,
-  type StartingWatermark,
-} from './write.ts';
+import { readStartingPoint, writeChange, writeEnrolment } from './write.ts';
 
 /** Writes a plan that the operator has confirmed. */
 
-export const readStartingWatermarks = async (
+type StartingPoints = ReadonlyMap<string, Awaited<ReturnType<typeof readStartingPoint>>>;
+
+export const readStartingPoints = async (
   context: Context,
   admissions: readonly Admission[],
-): Promise<Map<string, StartingWatermark>> => {
-  const watermarks = new Map<string, StartingWatermark>();
+): Promise<StartingPoints> => {
+  const points = [];
   for (const admission of admissions)
-    watermarks.set(admission.config.id, await readStartingWatermark(context, admission));
-  return watermarks;
+    points.push([admission.config.id, await readStartingPoint(context, admission)] as const);
+  return new Map(points);
 };
 
 interface PlanJob {
   /** Of the new keys, after the chain was checked for their silence. */
-  readonly watermarks: ReadonlyMap<string, StartingWatermark>;
+  readonly starts: StartingPoints;
+  readonly accept: (validator: string, far: FarWatermark) => Promise<void>;
+  readonly relaunched?: boolean;
   readonly isSilent: boolean;
   readonly statement: string;
   readonly testsFences?: boolean;
@@ -37,18 +37,20 @@ export const writePlan = async (
   admissions: readonly Admission[],
   job: PlanJob,
 ): Promise<string[]> => {
-  const { watermarks, isSilent, statement } = job;
+  const { starts, isSilent, statement, relaunched } = job;
   const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
   // Before the configurations, so that Fence never meets a neighbour that it does not know.
   await context.records.machines.addNeighbours(await readFleetAfter(context, plan));
   const written: string[] = [];
   for (const change of plan.changes.filter(({ kind }) => kind !== 'unchanged')) {
     const admission = admitted.get(change.config.id);
-    const floor = watermarks.get(change.config.id)?.floor;
+    const start = starts.get(change.config.id);
+    const accept = (far: FarWatermark): Promise<void> => job.accept(change.config.id, far);
+    const options = { accept, relaunched, written };
     written.push(
-      change.kind === 'enrol' && admission && floor
-        ? await writeEnrolment(context, change, admission, { floor, statement, written })
-        : await writeChange(context, change, admission, { floor, isSilent, written }),
+      change.kind === 'enrol' && admission && start
+        ? await writeEnrolment(context, change, admission, { ...options, start, statement })
+        : await writeChange(context, change, admission, { ...options, start, isSilent }),
     );
   }
   await context.records.writeFleet(plan.changes.map(({ config }) => config.id));

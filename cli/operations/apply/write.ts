@@ -1,27 +1,27 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 import { hasKeySet } from '../../../core/admission/keys.ts';
+import { planWatermark, type StartingPoint } from '../../../core/admission/watermark.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { attemptId, type Term } from '../../../core/safety/ids.ts';
 import { enrol } from '../../../core/safety/lease.ts';
-import {
-  covers,
-  formatDuty,
-  computeStartingWatermark,
-  type Watermark,
-} from '../../../core/safety/watermark.ts';
+import { covers, formatDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { formatWhoMaySign } from '../../../core/view/signing-status.ts';
 import { formatNext } from '../../../core/format.ts';
 import { withClaims, type Admission } from '../admission/admit.ts';
 import { requireHandedOver } from '../admission/handed-over.ts';
-import { highestWatermark, raiseStartingWatermark } from '../admission/watermark.ts';
+import {
+  highestWatermark,
+  raiseStartingWatermark,
+  type CheckWatermark,
+} from '../admission/watermark.ts';
 import { forEachLane } from '../arbiter-lanes.ts';
 import { releaseKey, type Context } from '../context.ts';
 import type { Change } from '../plan/changes.ts';
-import { checkFarWatermark, checkLowWatermark } from '../plan/watermarks.ts';
+import { checkFarWatermark, checkLowWatermark, type FarWatermark } from '../plan/watermarks.ts';
 import { requireNoPendingOrder } from '../../../functions/queries/power-orders.ts';
 
 /** The writes of `apply`. A key reaches a lease or an arbiter only with an admission. */
@@ -50,11 +50,12 @@ export const replaceConfig = async (
   );
 };
 
-export interface StartingWatermark {
-  readonly floor: Watermark;
-  /** Set if the sealed sign state adds nothing to the watermark. */
-  readonly warning: string | null;
-}
+const refuseWithoutHead = ({ id }: ValidatorConfig): BatonError =>
+  new BatonError(
+    'WatermarkUnknown',
+    `${id}: too few vantages show the head of the chain, so Baton cannot tell which duties may already be signed`,
+    { field: 'vantages', fix: 'Check the vantage URLs, then run it again.' },
+  );
 
 /**
  * Adds what a client signed between its sealed export and its hand-over, which may be a vote for a
@@ -63,14 +64,14 @@ export interface StartingWatermark {
 const raiseToHandOver = async (
   { records }: Context,
   config: ValidatorConfig,
-  { imported, head }: { readonly imported: Watermark | undefined; readonly head: number | null },
+  { imported, head }: { readonly imported: Watermark | undefined; readonly head: number },
 ): Promise<Watermark | null> => {
   let highest = highestWatermark(config, [imported]);
   for (const node of config.nodes) {
     const found = await records.readKeyFiles(config.id, node.id);
     const carried = highestWatermark(config, [found?.lastDuty]);
     if (carried === null || (highest && covers(highest, carried))) continue;
-    const far = head === null ? null : checkFarWatermark({ config }, carried, head);
+    const far = checkFarWatermark({ config }, carried, head);
     if (far) {
       throw new BatonError(
         'WatermarkUnknown',
@@ -86,37 +87,20 @@ const raiseToHandOver = async (
 };
 
 /**
- * A new key must not sign at or below this: the head plus a margin, or the previous signer's state,
- * whichever is higher.
+ * Where the chain and the previous signer stand when a validator gets a new key.
+ * @returns also a warning, if the sealed sign state adds nothing to the watermark.
  */
-export const readStartingWatermark = async (
+export const readStartingPoint = async (
   context: Context,
   { config, vault, derived }: Admission,
-): Promise<StartingWatermark> => {
-  const duty = getDutyNumbering(config);
+): Promise<StartingPoint & { readonly warning: string | null }> => {
   const imported = vault?.watermark;
   const head = await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
-  const before = await raiseToHandOver(context, config, { imported, head });
-  const floor = computeStartingWatermark({
-    before,
-    duty,
-    evidence: {},
-    head,
-    margin: config.policy.watermarkMargin,
-  });
+  if (head === null) throw refuseWithoutHead(config);
+  const carried = await raiseToHandOver(context, config, { imported, head });
   // Added keys inherit the state that was sealed with the first ones, however old it is.
   const isNew = imported !== undefined && !isDeepStrictEqual(imported, derived?.base.watermark);
-  if (floor)
-    return {
-      floor,
-      warning: isNew ? checkLowWatermark(config, imported, head) : null,
-    };
-  const reason =
-    'too few vantages show the head of the chain, so Baton cannot tell which duties may already be signed';
-  throw new BatonError('WatermarkUnknown', `${config.id}: ${reason}`, {
-    field: 'vantages',
-    fix: 'Check the vantage URLs, then run it again.',
-  });
+  return { head, carried, warning: isNew ? checkLowWatermark(config, imported, head) : null };
 };
 
 const noResponse = ({ id }: ValidatorConfig, cause: unknown): BatonError =>
@@ -202,17 +186,33 @@ const openArbiter = async (
 };
 
 export interface WriteOptions {
-  /** From `readStartingWatermark`, after the chain was checked for silence. */
-  readonly floor: Watermark | undefined;
+  readonly start: StartingPoint | undefined;
+  /** Asks the operator about a watermark far above the head, unless they have accepted it. */
+  readonly accept: (far: FarWatermark) => Promise<void>;
+  readonly relaunched?: boolean | undefined;
   /** What this command has written before, for error messages. */
   readonly written?: readonly string[];
 }
+
+/** The plan shows what is sealed, but only now is it known what former owners have signed. */
+const checkFinal =
+  (config: ValidatorConfig, { start, accept }: WriteOptions): CheckWatermark =>
+  async (watermark) => {
+    const far = start && checkFarWatermark({ config }, watermark, start.head);
+    if (!far) return;
+    await accept({
+      height: far.height,
+      sentence: `Another validator had this key before, and its watermark is far above the head. ${far.sentence}`,
+      fix: 'If the chain has been relaunched since, add --relaunched (docs/operations/on-call.md#the-same-key-on-a-relaunched-chain).',
+      outcome: `${config.id} has not got the key.`,
+    });
+  };
 
 export const writeEnrolment = async (
   context: Context,
   change: Change,
   admission: Admission,
-  options: WriteOptions & { readonly floor: Watermark; readonly statement: string },
+  options: WriteOptions & { readonly start: StartingPoint; readonly statement: string },
 ): Promise<string> => {
   const { config, vault } = admission;
   await requireHandedOver(context, config);
@@ -220,10 +220,19 @@ export const writeEnrolment = async (
     config.custody === 'gate'
       ? (floor) => openArbiter(context, config, floor)
       : await prepareLease(context, admission, options.statement);
-  let { floor } = options;
+  const { start, relaunched } = options;
+  const choose = (signedBefore: readonly Watermark[]): Watermark => {
+    const history = { signedBefore, start, isSilent: false };
+    const { floor } = planWatermark(getDutyNumbering(config), admission, history);
+    if (!floor) throw refuseWithoutHead(config);
+    return floor;
+  };
+  let floor = choose([]);
   await withClaims(context, admission, {
+    relaunched,
     prepare: async (signedBefore) => {
-      floor = highestWatermark(config, [floor, ...signedBefore]) ?? floor;
+      floor = choose(signedBefore);
+      await checkFinal(config, options)(floor);
     },
     commit: () => replaceConfig(context, change, options.written),
   });
@@ -248,8 +257,9 @@ export const writeChange = async (
   context: Context,
   change: Change,
   admission: Admission | undefined,
-  { floor, isSilent, written }: WriteOptions & { readonly isSilent: boolean },
+  options: WriteOptions & { readonly isSilent: boolean },
 ): Promise<string> => {
+  const { start, isSilent, written, relaunched } = options;
   const { id } = change.config;
   const commit = (): Promise<void> => replaceConfig(context, change, written);
   if (!admission) {
@@ -257,8 +267,14 @@ export const writeChange = async (
     return `${id}: configuration changed`;
   }
   await withClaims(context, admission, {
+    relaunched,
     prepare: (signedBefore) =>
-      raiseStartingWatermark(context, admission, { signedBefore, floor, isSilent }),
+      raiseStartingWatermark(
+        context,
+        admission,
+        { signedBefore, start, isSilent },
+        checkFinal(change.config, options),
+      ),
     commit,
   });
   if (admission.derived && hasKeySet(change.config)) return `${id}: its set of keys is changed`;

@@ -1,10 +1,9 @@
 import { getDutyNumbering } from '../../../chains/registries/chains.ts';
-import { maxOfKind } from '../../../core/admission/watermark.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { getBlockedUntilHeight } from '../../../core/failover/far-watermark.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { getHeight } from '../../../core/safety/watermark.ts';
+import { getHeight, maxOfKind } from '../../../core/safety/watermark.ts';
 import type { Context } from '../context.ts';
 
 /** How far a chain has come, around an upgrade in which vantages and nodes switch one by one. */

@@ -51,6 +51,8 @@ export interface FarWatermark {
   readonly accepts?: (height: number) => boolean;
   /** The plan shows it, but it needs no acceptance. */
   readonly isNotice?: boolean;
+  /** How things stand after a refusal, if the command has begun to write. */
+  readonly outcome?: string;
 }
 
 type WatermarkContext = Pick<Context, 'records' | 'lease' | 'arbiter' | 'chains' | 'clock'>;
@@ -233,7 +235,7 @@ export const requireAccepted = async (
     context.output.progress(`! ${far.sentence}`);
     if (await context.confirm(`To accept that, type ${far.height}:`, String(far.height))) return;
   }
-  throw new BatonError('InputInvalid', `${far.sentence} Nothing was written.`, {
+  throw new BatonError('InputInvalid', `${far.sentence} ${far.outcome ?? 'Nothing was written.'}`, {
     field: '--accept-floor',
     fix: `${far.fix} If that is intended, add --accept-floor ${far.height}`,
   });

@@ -12,7 +12,6 @@ import {
   v,
 } from '../../../test/support/core.ts';
 import {
-  estimateWatermark,
   parseCallerRole,
   mayApply,
   mayStart,
@@ -212,49 +211,6 @@ describe('the approval message', () => {
 });
 
 describe('the starting watermark', () => {
-  const nodes = { heights: [101, 90, null], maxLag: 5 };
-  test('is the head plus the margin, or higher if a node is further ahead', () => {
-    const watermark = estimateWatermark({
-      lease: makeLease(),
-      duty: { kind: 'consensus' },
-      head: 100,
-      margin: 2,
-      nodes,
-    });
-    expect(watermark).toEqual({ kind: 'consensus', height: 103, round: 2_147_483_647, step: 3 });
-  });
-  test('is never below that of the previous term', () => {
-    const before = { kind: 'consensus', height: 500, round: 0, step: 3 } as const;
-    expect(
-      estimateWatermark({
-        lease: makeLease({ watermark: before }),
-        duty: { kind: 'consensus' },
-        head: 100,
-        margin: 2,
-        nodes,
-      }),
-    ).toEqual(before);
-  });
-  test('is also estimated for a lease that had none', () => {
-    const { watermark: _none, ...lease } = makeLease();
-    expect(
-      estimateWatermark({ lease, duty: { kind: 'slot' }, head: 100, margin: 2, nodes }),
-    ).toEqual({
-      kind: 'slot',
-      slot: 103,
-    });
-  });
-  test('is unknown without a head', () => {
-    expect(
-      estimateWatermark({
-        lease: makeLease(),
-        duty: { kind: 'consensus' },
-        head: null,
-        margin: 2,
-        nodes,
-      }),
-    ).toBe(null);
-  });
   test.each([
     [{ kind: 'consensus', height: 103, round: 0, step: 3 } as const, 'height 103'],
     [{ kind: 'slot', slot: 103 } as const, 'slot 103'],

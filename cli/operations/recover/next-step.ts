@@ -5,13 +5,7 @@ import type { Unavailability } from '../../../core/failover/placement/placement.
 import type { ExecutionName, NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { isMidMove } from '../../../core/safety/resumption.ts';
-import {
-  computeStartingWatermark,
-  getHeight,
-  type DutyNumbering,
-  type NodeHeights,
-  type Watermark,
-} from '../../../core/safety/watermark.ts';
+import { getHeight, type Watermark } from '../../../core/safety/watermark.ts';
 import {
   canProve,
   hasQuorumWithout,
@@ -157,26 +151,6 @@ export const describeApproval = (
     ? `${requirement}: baton approve ${id}`
     : `${requirement}: too few are left, so it would expire.`;
 };
-
-/**
- * The starting watermark that the next holder would get if the fence were proven now. A later proof
- * gives a higher one. Null if it cannot be determined.
- */
-export const estimateWatermark = (input: {
-  readonly lease: Lease;
-  readonly duty: DutyNumbering;
-  readonly head: number | null;
-  readonly margin: number;
-  readonly nodes: NodeHeights;
-}): Watermark | null =>
-  computeStartingWatermark({
-    before: input.lease.watermark ?? null,
-    duty: input.duty,
-    evidence: {},
-    head: input.head,
-    margin: input.margin,
-    nodes: input.nodes,
-  });
 
 export const describeWatermark = (
   watermark: Watermark | null,

@@ -7,6 +7,7 @@ import { explainNotReady, moveKinds } from '../../../core/failover/readiness/sta
 import { tryParseJson } from '../../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
+import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { rejectMonitored } from '../../../functions/queries/validator.ts';
 import type { Context } from '../context.ts';
@@ -16,7 +17,7 @@ import {
   predictEvidence,
 } from '../../../core/failover/readiness/proof-outlook.ts';
 import { readMachines, readClients } from '../checks/read.ts';
-import { estimateWatermark, type RecoveryState } from './next-step.ts';
+import type { RecoveryState } from './next-step.ts';
 import { observeNamedValidator, getHolderFacts } from '../validator-state.ts';
 import { predictFailover } from '../../../core/failover/assess/predict.ts';
 
@@ -117,13 +118,14 @@ export const readRecoveryState = async (
   const nodes = { heights, maxLag: config.policy.maxLag };
   return {
     from: node.name,
-    floor: estimateWatermark({
-      lease,
+    // As if the fence were proven now. A later proof gives a higher one.
+    floor: chooseStartingWatermark({
+      before: lease.watermark ?? null,
       duty: chain.duty(config.chain),
       head,
       margin: config.policy.watermarkMargin,
       nodes,
-    }),
+    }).watermark,
     state: {
       validator,
       to,

@@ -4,6 +4,7 @@ import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { isEnded, type Lease } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
+import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { precedesProof } from '../admission/own-signer.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../admission/silence.ts';
 import { readArbiter } from '../arbiter-lanes.ts';
 import { nodeLabel, type Context } from '../context.ts';
-import { estimateWatermark } from '../recover/next-step.ts';
 import { observeValidator } from '../validator-state.ts';
 
 /** A holder that is cut off from AWS reports nothing, and neither does a signer outside Baton. */
@@ -65,8 +65,8 @@ export const requireEstimate = (
     heights: reports.map((report) => report?.height),
     maxLag: config.policy.maxLag,
   };
-  const watermark = estimateWatermark({
-    lease,
+  const { watermark } = chooseStartingWatermark({
+    before: lease.watermark ?? null,
     duty: getChain(config).duty(config.chain),
     head,
     margin: config.policy.watermarkMargin,

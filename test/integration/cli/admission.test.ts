@@ -1,5 +1,5 @@
 import { DeleteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
-import { describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { Vaults } from '../../../adapters/aws/stores/vault.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
@@ -167,6 +167,56 @@ describe('a second id', () => {
     const chain = { kind: 'cometbft', chainId: 'hub-2', publicKey: hubKey.publicKey };
     expect(await enrolKey(renamed, hubKey, { chain })).toBe('ok');
     expect(await run('apply', fileFor(renamed), '--yes')).toBe('KeyInUse');
+  });
+
+  describe('on a relaunched chain', () => {
+    const chain = { kind: 'cometbft', chainId: 'hub-2', publicKey: hubKey.publicKey };
+    const endAt = async (height: number) => {
+      await runGuard(hub, watermarkAt(height));
+      expect(await run('retire', 'hub-1', '--stop', '--yes')).toBe('ok');
+      set({ head: 135 });
+    };
+    const expectFreshStart = async () => {
+      expect((await readLease(renamed))?.watermark).toMatchObject({ height: 137 });
+      expect(await records().votes.read(renamed)).toEqual([]);
+    };
+    beforeEach(() => {
+      chainSignedBy();
+      set({ head: 2_000_100 });
+    });
+
+    test('inherits no watermark from a first id that had followed to it', async () => {
+      await enrolKey('hub-1');
+      expect(await run('apply', fileFor('hub-1', hubKey, { chain }), '--yes')).toBe('ok');
+      await endAt(2_000_128);
+      expect(await enrolKey(renamed, hubKey, { chain })).toBe('ok');
+      await expectFreshStart();
+    });
+
+    test.each([
+      [['--relaunched'], 137],
+      [['--accept-floor', '2000128'], 2_000_128],
+    ])('asks the operator if nothing shows the relaunch: %j', async (flags, height) => {
+      await enrolKey('hub-1', hubKey, { chain });
+      await endAt(2_000_128);
+      expect(await enrolKey(renamed, hubKey, { chain })).toBe('InputInvalid');
+      expect(errorText()).toMatchSnapshot();
+      expect(await readLease(renamed)).toBeUndefined();
+      const path = fileFor(renamed, hubKey, { chain });
+      expect(await run('apply', path, '--yes', '--attest', statement, ...flags)).toBe('ok');
+      expect((await readLease(renamed))?.watermark).toMatchObject({ height });
+    });
+
+    test('gets no old watermark back from a later admission', async () => {
+      await enrolKey('hub-1', hubKey, { chain });
+      await endAt(2_000_128);
+      const path = fileFor(renamed, hubKey, { chain });
+      await sealKey(renamed, hubKey, path);
+      await run('apply', path, '--yes', '--attest', statement, '--relaunched');
+      await run('retire', renamed, '--yes');
+      expect(await run('undo', renamed, '--yes')).toBe('ok');
+      await expectFreshStart();
+    });
   });
 
   test('cannot take the key after the first was renamed to another network', async () => {

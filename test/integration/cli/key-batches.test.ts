@@ -380,6 +380,22 @@ const stateOf = (key: number, votes: object[] = [], network = root): string[] =>
   ),
 ];
 
+test.each([
+  ['a fresh deposit', [3]],
+  ['a silent key', [2]],
+  ['both in one batch', [2, 3]],
+])("adding %s leaves the other keys' watermark alone", async (_, added) => {
+  set({ head: beacon.head });
+  await seal([1]);
+  await apply([1]);
+  const before = (await readLease())?.watermark;
+  Object.assign(beacon, { head: 86, finalized: 8 });
+  set({ head: 86 });
+  await add(added);
+  expect(await apply([1, ...added]), text).toBe('ok');
+  expect((await readLease())?.watermark).toEqual(before);
+});
+
 test('the starting watermark covers every addition, and an export may be empty', async () => {
   await enrol();
   expect(await add([3], ...stateOf(3, [{ source_epoch: '28', target_epoch: '29' }]))).toBe('ok');
