@@ -137,24 +137,6 @@ export const maxOfKind = (
   return result;
 };
 
-export interface NodeHeights {
-  readonly heights: readonly (number | null | undefined)[];
-  /** The maximum distance between two correct views of the chain. */
-  readonly maxLag: number;
-}
-
-/**
- * Raises the head to the heights that the nodes report, because lagging vantages would put the
- * starting watermark below what the fenced node signed.
- *
- * Returns NaN, which blocks the release, if a node is more than `maxLag` ahead. Either side could
- * be wrong, and a starting watermark that is too high is permanent.
- */
-const raiseHeadToNodes = (head: number, nodes: NodeHeights | undefined): number => {
-  const maxHeight = Math.max(head, ...(nodes?.heights ?? []).map((height) => height ?? head));
-  return maxHeight > head + (nodes?.maxLag ?? 0) ? Number.NaN : maxHeight;
-};
-
 /**
  * A watermark that covers everything that may have been signed up to a height or slot.
  *
@@ -177,91 +159,6 @@ export const isEstimate = (value: Watermark): boolean =>
   value.kind === 'consensus' && value.round === maxRound;
 
 /**
- * The last duty that the fenced node may have signed: the exact one if the proof includes it,
- * otherwise an estimate from the chain's head. Returns null if neither is known, and then no key
- * may be released.
- * @param options `head` is the highest head among the vantages, read after the fence was proven, or
- * null if too few responded. `margin` is how far the fenced node may have been ahead of it, in
- * heights or slots. `nodes` has the heights that the fenced node and the candidate reported.
- */
-export const findLastPossibleDuty = (options: {
-  duty: DutyNumbering;
-  evidence: { readonly watermark?: Watermark | undefined };
-  head: number | null;
-  margin: number;
-  nodes?: NodeHeights;
-}): Watermark | null => {
-  if (options.evidence.watermark?.kind === options.duty.kind) return options.evidence.watermark;
-  const head = raiseHeadToNodes(options.head ?? Number.NaN, options.nodes);
-  const reached = head + options.margin;
-  if (!Number.isSafeInteger(reached) || head < 0) return null;
-  return estimateWatermark(reached, options.duty);
-};
-
-/**
- * The margin for an estimate from a minority of the vantages and the candidate's height. It holds if
- * one of those views is correct, which means within `maxLag` of what a majority would show.
- */
-export const getWideMargin = (margin: number, maxLag: number): number => margin + maxLag;
-
-/**
- * Returns the source epoch in the holder's ceiling, if the ceiling is for the term in which it held
- * the key and is final. A holder that can still sign can still withdraw its ceiling. So it must be
- * fenced, or have written this report after it saw a newer term.
- * @param report must be read after the lease.
- */
-export const getPromisedSource = (
-  report:
-    | { readonly node: string; readonly floor: number; readonly ceiling?: Ceiling | undefined }
-    | undefined,
-  lease: {
-    readonly holder: string;
-    readonly releasedTerm: number;
-    readonly phase: string;
-  },
-): number | undefined => {
-  if (report?.node !== lease.holder || report.ceiling?.term !== lease.releasedTerm)
-    return undefined;
-  const isOver = lease.phase === 'FENCED' || report.floor > lease.releasedTerm;
-  return isOver ? report.ceiling.source : undefined;
-};
-
-/**
- * Caps the estimated source epoch at the holder's ceiling. A ceiling below the previous starting
- * watermark must be false, and is ignored.
- */
-const applyCeiling = (
-  reached: Watermark,
-  before: Watermark | null,
-  source: number | undefined,
-): Watermark => {
-  if (reached.kind !== 'eip3076' || source === undefined) return reached;
-  if (before?.kind === 'eip3076' && source < before.source) return reached;
-  return { ...reached, source: Math.min(reached.source, source) };
-};
-
-/**
- * The starting watermark of a new term. It covers everything that may have been signed, and is
- * never below the previous term's. Returns null if it is unknown, and then no key may be released.
- * @param options `before` is the previous starting watermark. `promised` comes from
- * `getPromisedSource`, and caps a source epoch that was estimated from the head.
- * @throws RangeError if `before` is of another kind, because the two cannot be compared.
- */
-export const computeStartingWatermark = (
-  options: Parameters<typeof findLastPossibleDuty>[0] & {
-    readonly before: Watermark | null;
-    readonly promised?: number | undefined;
-  },
-): Watermark | null => {
-  const lastPossible = findLastPossibleDuty(options);
-  const isFromHead = lastPossible !== null && lastPossible !== options.evidence.watermark;
-  const reached = isFromHead
-    ? applyCeiling(lastPossible, options.before, options.promised)
-    : lastPossible;
-  return reached === null ? null : maxWatermark(options.before, reached);
-};
-
-/**
  * The highest height or slot at which a duty at or below the watermark can appear on chain. A
  * signature above it shows that the watermark is not the validator's last duty. On CometBFT only
  * precommits appear. An Ethereum attestation may appear for any slot of its epoch.
@@ -271,45 +168,6 @@ export const getLastCoveredHeight = (value: Watermark, numbering: DutyNumbering)
   return value.kind === 'eip3076' && numbering.kind === 'eip3076'
     ? Math.max(value.slot, (value.target + 1) * numbering.slotsPerEpoch - 1)
     : value.slot;
-};
-
-/**
- * Returns the last duty from a proof, unless it may be stale. A disk restored from a snapshot
- * reports an old duty: one below its term's starting watermark, or below what the chain shows. The
- * caller then estimates from the head instead.
- * @param options `signedAbove` is whether the chain shows a signature above `getLastCoveredHeight`
- * of the duty, or null if unknown.
- */
-export const validateLastDuty = (options: {
-  readonly lastDuty: Watermark | undefined;
-  readonly before: Watermark | null;
-  readonly signedAbove: boolean | null;
-}): Watermark | undefined => {
-  const { lastDuty, before, signedAbove } = options;
-  if (lastDuty === undefined || signedAbove !== false) return undefined;
-  return before !== null && (before.kind !== lastDuty.kind || !covers(lastDuty, before))
-    ? undefined
-    : lastDuty;
-};
-
-/**
- * The last duty that the fenced node may have signed, when too few vantages respond to check its
- * record against the chain. The record is used as it is only if no vantage or node knows of a block
- * above it. Otherwise it is raised to the estimate from those views, so the result is too low only
- * if the record is stale and all of them lag too.
- * @param options `lastDuty` has passed `validateLastDuty`, and `head` is from the vantages that
- * respond.
- */
-export const boundLastDuty = (
-  options: Omit<Parameters<typeof findLastPossibleDuty>[0], 'evidence'> & {
-    readonly lastDuty: Watermark;
-    readonly head: number;
-  },
-): Watermark | null => {
-  const { lastDuty, duty, head, nodes } = options;
-  if (getLastCoveredHeight(lastDuty, duty) >= raiseHeadToNodes(head, nodes)) return lastDuty;
-  const estimate = findLastPossibleDuty({ ...options, evidence: {} });
-  return estimate && maxWatermark(lastDuty, estimate);
 };
 
 /**

@@ -3,7 +3,6 @@ import { dirname, join } from 'node:path';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { logAndReturn, logFailure } from '../../../adapters/os/failure-log.ts';
 import { NotReadyError } from '../../../core/guard/distress.ts';
-import { findLastPossibleDuty } from '../../../core/safety/watermark.ts';
 import type { DriverOptions } from '../../interface/node/driver.ts';
 import { LastStop } from '../../shared/node/last-stop.ts';
 import type { EthereumNode } from '../config.ts';
@@ -17,6 +16,7 @@ import { readLocalSlot } from '../protocol/current-slot.ts';
 import type { Client } from './clients/client.ts';
 import { findHiddenOption } from './clients/find-client.ts';
 import { toEthereumWatermark, type EthereumWatermark } from '../protocol/watermark.ts';
+import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 
 /** How far the client may have been ahead of the current slot. */
 const slotsAhead = 2;
@@ -105,9 +105,8 @@ export class ResumeWatermark {
     const head = await readLocalSlot(beacon, this.#options.clock, signal).catch(
       logAndReturn('Reading the current slot', null),
     );
-    const upToHead = findLastPossibleDuty({
+    const { watermark: upToHead } = chooseStartingWatermark({
       duty: { kind: 'eip3076', slotsPerEpoch },
-      evidence: {},
       head,
       margin: slotsAhead,
     });

@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import {
   covers,
-  computeStartingWatermark,
   getHeight,
   encodeWatermark,
   type Watermark,
@@ -154,7 +154,7 @@ const guardedMoves = async function* (validator: Validator) {
   await Promise.all([amber.powerOff(), birch.powerOff()]);
   const head = await soon('a head', async () => (await net.head()) || null);
   const duty = { kind: 'consensus' } as const;
-  const floor = computeStartingWatermark({ duty, evidence: {}, head, margin: 2, before: exact });
+  const { watermark: floor } = chooseStartingWatermark({ duty, head, margin: 2, before: exact });
   if (floor === null) throw new Error('the head gives no floor');
   putBack();
   const signedBefore = amber.signed.length;

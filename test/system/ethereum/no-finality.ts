@@ -1,9 +1,9 @@
-import { durationMs } from '../../../core/safety/time.ts';
 import {
-  computeStartingWatermark,
+  chooseStartingWatermark,
   getPromisedSource,
-  type Ceiling,
-} from '../../../core/safety/watermark.ts';
+} from '../../../core/safety/starting-watermark.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import type { Ceiling } from '../../../core/safety/watermark.ts';
 import { stopSupervised } from '../../support/guard/supervised-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { findConflicts } from './prysm/conflicts.ts';
@@ -81,10 +81,9 @@ const runTeam = async (
   await net.untilSlot((epochs.crash + 0.5) * slotsPerEpoch);
   first.abort();
   await from.crash();
-  const floor = computeStartingWatermark({
+  const { watermark: floor } = chooseStartingWatermark({
     before: zero,
     duty: { kind: 'eip3076', slotsPerEpoch },
-    evidence: {},
     head: await net.nowSlot(),
     margin: 2,
     promised: getPromisedSource(

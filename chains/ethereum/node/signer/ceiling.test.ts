@@ -1,11 +1,14 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { computeStartingWatermark, getPromisedSource } from '../../../../core/safety/watermark.ts';
 import { t } from '../../../../test/support/core.ts';
 import type { Declaration } from '../../../interface/node/driver.ts';
 import { joinWatermarks } from '../../protocol/eip3076.ts';
 import type { EthereumWatermark } from '../../protocol/watermark.ts';
 import { SourceCeiling } from './ceiling.ts';
+import {
+  chooseStartingWatermark,
+  getPromisedSource,
+} from '../../../../core/safety/starting-watermark.ts';
 
 const vote = (source: number, target: number): EthereumWatermark => ({
   kind: 'eip3076',
@@ -78,17 +81,16 @@ test('whenever the holder dies, the next starting watermark covers every source 
       const holder = new Holder();
       for (const take of steps) {
         take(holder);
-        const floor = computeStartingWatermark({
+        const { watermark: floor } = chooseStartingWatermark({
           before: vote(0, 0),
           duty: { kind: 'eip3076', slotsPerEpoch: 8 },
-          evidence: {},
           head: holder.signed.target * 8,
           margin: 0,
           promised: getPromisedSource(
             { node: 'amber', floor: 1, ...holder.table },
             { holder: 'amber', releasedTerm: 1, phase: 'FENCED' },
           ),
-        }) as EthereumWatermark;
+        }) as { watermark: EthereumWatermark };
         expect(floor.source).toBeGreaterThanOrEqual(holder.signed.source);
         if (floor.source < holder.signed.target) lowered += 1;
       }

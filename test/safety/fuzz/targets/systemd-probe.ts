@@ -1,9 +1,9 @@
-import { findLastPossibleDuty } from '../../../../core/safety/watermark.ts';
 import { makeConfig } from '../../../support/core.ts';
 import * as check from '../check.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
 import { chains, stubFetch, restoreFetch } from '../replies.ts';
 import { ensure, ensureEqual, target } from '../target.ts';
+import { chooseStartingWatermark } from '../../../../core/safety/starting-watermark.ts';
 
 /**
  * Fuzzes JSON-pointer lookups in a daemon's response, and the starting watermark that is derived
@@ -64,7 +64,7 @@ const buildDocument = (pointer: number, value: number): unknown =>
 
 export const systemdProbe = target<Input>({
   name: 'systemd-probe',
-  about: 'chains/systemd/observe/probe.ts, core/safety/watermark.ts findLastPossibleDuty',
+  about: 'chains/systemd/observe/probe.ts, core/safety/starting-watermark.ts',
   make: (random, valid) => {
     const pointer = random.below(pointers.length);
     const head = random.pick([random.below(100), Number.MAX_SAFE_INTEGER, random.below(1e9)]);
@@ -99,9 +99,8 @@ export const systemdProbe = target<Input>({
     );
     const known = await chains.getHead(config, never);
     ensureEqual(known, top, 'the head');
-    const lastPossibleDuty = findLastPossibleDuty({
+    const { watermark: lastPossibleDuty } = chooseStartingWatermark({
       duty: { kind: 'slot' },
-      evidence: {},
       head: known,
       margin: 2,
     });
