@@ -491,6 +491,7 @@ export const fullParts: readonly CiPart[] = [
     inputs: clientInputs,
     jobs: [
       ethereum,
+      alone(npm('chains:ethereum', '--long --slot-seconds 4')),
       ethereumWatch,
       { command: npm('clients', '--quick --only cometbft') },
       alone(npm('clients', '--only cosmos')),

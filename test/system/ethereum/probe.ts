@@ -14,7 +14,7 @@ const never = new AbortController().signal;
 export const describeSource = (script: string): string =>
   `${ethereumClients}: npm run ${script} -- --record`;
 
-const watched = async (net: PrysmNet, indices: readonly number[], url: string) => {
+export const watched = async (net: PrysmNet, indices: readonly number[], url: string) => {
   const { genesisValidatorsRoot, slotsPerEpoch } = net;
   const publicKeys = await derivePublicKeys(indices);
   return makeConfig({

@@ -64,7 +64,8 @@ const longSets = {
   strict: range(4, setSize),
   guarded: range(8, 2),
   control: range(10, 2),
-  third: range(12, 15),
+  late: range(12, 3),
+  third: range(15, 12),
 };
 
 const runLong = async (net: PrysmNet) => {
@@ -92,6 +93,8 @@ const main = async (): Promise<void> => {
     validators: values.fulu ? 64 : 40,
     firstOwn: Object.values(values.long ? longSets : sets).flat().length,
     secondsPerSlot,
+    // Every key of so small a chain is in the sync committee, and its aggregates would cost a core.
+    settings: ['TARGET_AGGREGATORS_PER_SYNC_SUBCOMMITTEE: 1'],
   });
   const ends = ['SIGINT', 'SIGTERM'] as const;
   for (const name of ends) process.once(name, () => process.exit(1));
