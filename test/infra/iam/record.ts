@@ -98,7 +98,6 @@ const identifyCallers = (call: Call): { name: string; whos: readonly Identity[] 
       'Console',
       'TakeRequest',
       'SelfTest',
-      'Prune',
     ].includes(call.actor)
   ) {
     return { name: call.actor, whos: [{ role: `${call.actor}Role` }] };

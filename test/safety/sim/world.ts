@@ -182,7 +182,12 @@ export class World {
         this.operators.onPendingRequest(unmarshall(write.after) as ApprovalRecord);
       }
     });
-    const kms = createKms({ seed: options.seed, keyId, custodian: jo });
+    const kms = createKms({
+      seed: options.seed,
+      keyId,
+      custodian: jo,
+      getWallMs: () => this.scheduler.wallMs,
+    });
     this.kms = kms;
     const draws = Object.keys(options.chances ?? {}).length > 0;
     this.ssm = new SimSsm({

@@ -1,5 +1,5 @@
 import { LocalKms } from '../../../../local/aws/kms.ts';
-import { monotonicMs } from '../../../../core/safety/time.ts';
+import { dayMs, monotonicMs } from '../../../../core/safety/time.ts';
 import type { Input } from './clients.ts';
 import { functionArn } from './permissions.ts';
 import { Prng } from '../prng.ts';
@@ -15,6 +15,7 @@ export const createKms = (options: {
   readonly keyId: string;
   /** The principal that may seal, enrol and export. */
   readonly custodian?: string;
+  readonly getWallMs?: () => number;
   /** The custody keys of all stacks in the Region. */
   readonly others?: readonly LocalKms[];
 }): LocalKms => {
@@ -26,11 +27,12 @@ export const createKms = (options: {
     policy: {
       [functionArn('ReleaseKey')]: releaseActions,
       [functionArn('Reinstate')]: releaseActions,
+      [functionArn('Prune')]: ['ListGrants', 'RevokeGrant'],
       ...(custodian && { [custodian]: [...releaseActions, 'GenerateDataKey'] }),
     },
-    // A grant works only with its token here, so KMS needs no time.
-    grantDelayMs: Infinity,
-    clock: { monotonicMs: () => monotonicMs(0) },
+    // So long that a move works only with the grant's token.
+    grantDelayMs: dayMs / 2,
+    clock: { monotonicMs: () => monotonicMs(options.getWallMs?.() ?? 0) },
     randomHex: (bytes) => random.hex(bytes),
   });
 };

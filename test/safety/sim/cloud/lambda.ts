@@ -39,6 +39,7 @@ import { noRemotePower } from '../../../support/power/remote-power.ts';
 import type { FakeProvider } from '../../../support/power/providers.ts';
 import { fenceTest } from '../../../../functions/drills/fence-test.ts';
 import { drill } from '../../../../functions/drills/drill.ts';
+import { prune } from '../../../../functions/prune/prune.ts';
 import { startOnAlarm } from '../../../../functions/watch/start-on-alarm.ts';
 import { survey } from '../../../../functions/watch/survey.ts';
 import { takeTerm } from '../../../../functions/failover/take-term.ts';
@@ -104,6 +105,7 @@ const handlers: Readonly<Record<string, HandlerEntry>> = Object.fromEntries(
     defineHandler('Survey', contract.survey, survey),
     defineHandler('Drill', contract.drill, drill),
     defineHandler('FenceTest', contract.fenceTest, fenceTest),
+    defineHandler('Prune', contract.prune, prune),
     defineHandler('StartOnAlarm', contract.startOnAlarm, startOnAlarm),
   ].map((entry) => [entry.name, entry]),
 );
@@ -136,6 +138,7 @@ const timeoutsMs: Readonly<Record<string, number>> = {
   Survey: 80_000,
   Drill: 60_000,
   FenceTest: 900_000,
+  Prune: 900_000,
 };
 const usualTimeoutMs = 28_000;
 const sdkTimeoutMs = 3_000;

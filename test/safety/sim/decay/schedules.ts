@@ -2,7 +2,7 @@ import { dailyCheckHours } from '../../../../core/obstacles/obstacle.ts';
 import { advance } from '../unattended.ts';
 import type { World } from '../world.ts';
 
-/** The schedules that look for decay. They need a world with `drift: 0`, whose wall clocks agree. */
+/** The hourly and daily schedules. They need a world with `drift: 0`, whose wall clocks agree. */
 
 export const minuteMs = 60_000;
 export const hourMs = 60 * minuteMs;
@@ -10,6 +10,7 @@ export const hourMs = 60 * minuteMs;
 const schedules = [
   { name: 'FenceTest', target: 'FenceTest', input: {}, everyMs: dailyCheckHours * hourMs },
   { name: 'Rehearsal', target: 'ReleaseKey', input: { rehearse: true }, everyMs: hourMs },
+  { name: 'Prune', target: 'Prune', input: {}, everyMs: 24 * hourMs },
 ] as const;
 
 const lastPeriods = new WeakMap<World, Map<string, number>>();

@@ -40,6 +40,8 @@ const healthyDays = 30;
 /** A different stream from the run's own, which starts from the same seed. */
 const planStream = 0x7ea2;
 const maxPrintedLines = 60;
+/** The enrolment's, the holder's, and those of a last day with a drain and a failover. */
+const maxGrants = 5;
 
 const routine: readonly { event: YearEvent; firstDay: number; everyDays: number }[] = [
   // Whenever the daily schedules run.
@@ -98,6 +100,15 @@ const checkHealthyMonth = ({ published, checker }: World): Record<string, number
   return counts;
 };
 
+/** Prune runs daily, so it must have revoked all but the last day's grants, and the old items. */
+const checkPruned = ({ kms, table, validators, checker }: World, earlyItems: readonly string[]) => {
+  const pruned = earlyItems.filter((name) => !table.items.has(name)).length;
+  if (kms.grants.length > maxGrants * validators.length || pruned < earlyItems.length) {
+    checker.violateLiveness('Prune has left old grants or approvals');
+  }
+  return { grants: kms.grants.length, items: table.items.size };
+};
+
 const simulateYear = async (seed: number, random: Prng, folder: string): Promise<boolean> => {
   const world = await startFleet({
     seed,
@@ -113,7 +124,11 @@ const simulateYear = async (seed: number, random: Prng, folder: string): Promise
   await year.run(1);
   await year.runUntil(healthyDays * dayMs);
   const healthyMonth = checkHealthyMonth(world);
+  const earlyApprovals = [...world.table.items.keys()].filter((name) =>
+    name.startsWith('approval#'),
+  );
   await year.runUntil(days * dayMs);
+  const left = world.violations.length === 0 && checkPruned(world, earlyApprovals);
   const { scheduler, violations, published } = world;
   scheduler.end();
 
@@ -128,6 +143,7 @@ const simulateYear = async (seed: number, random: Prng, folder: string): Promise
       ...year.counts,
       messages: published.length,
       healthyMonth,
+      ...left,
     }),
   );
   return violations.length === 0;
