@@ -80,6 +80,7 @@ export class InvariantChecker extends ViolationReporter {
   /** The holder. `#fenced` is whether it is currently proven fenced. */
   #holder = '';
   #fenced = false;
+  #isInactive = false;
   #lastSilenceCheckMs = 0;
   /** Since when the holder believes that it can sign, but cannot. */
   #silentSinceMs: number | null = null;
@@ -361,8 +362,13 @@ export class InvariantChecker extends ViolationReporter {
     this.#releasedTerm.set(after.holder, after.term);
   }
 
+  /** The validator has left the active set, so a term can succeed without a signature. */
+  onInactive(): void {
+    this.#isInactive = true;
+  }
+
   #onSettled({ holder, term }: Lease): void {
-    if (this.#signedTerms.has(`${holder}/${term}`)) return;
+    if (this.#isInactive || this.#signedTerms.has(`${holder}/${term}`)) return;
     this.violate(`term ${term} is settled, and ${this.#getName(holder)} has signed nothing in it`);
   }
 
@@ -385,7 +391,7 @@ export class InvariantChecker extends ViolationReporter {
     if (result.status === 'SUCCEEDED') {
       const { holder, term } = result.output as { holder: string; term: number };
       this.#options.log(`Execution ${execution.name} succeeds: ${this.#getName(holder)} signs.`);
-      if (!this.#signedTerms.has(`${holder}/${term}`)) {
+      if (!this.#isInactive && !this.#signedTerms.has(`${holder}/${term}`)) {
         this.violate(
           `${execution.name} succeeded, and ${this.#getName(holder)} has signed nothing in term ${term}`,
         );

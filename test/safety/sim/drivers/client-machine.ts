@@ -60,6 +60,8 @@ export class ClientMachine extends Machine implements Daemon {
   override readonly maxSilentMs = Infinity;
   systemd!: MachineSystemd;
   isBeaconDown = false;
+  /** It responds, but follows the chain no more, and neither does the client's fallback. */
+  isBeaconStalled = false;
   readonly #client: ClientOptions;
   #docker: Docker | undefined;
   #definition!: UnitDefinition;
@@ -101,6 +103,7 @@ export class ClientMachine extends Machine implements Daemon {
         client.network.createClient({
           ...{ name, home, keyDir, hasOwnKey, process },
           callGuard: (request) => this.#guardServer?.(request) ?? null,
+          isStalled: () => this.isBeaconStalled,
           onSigned: (isCurrent) => client.onSigned(this, isCurrent),
         }),
     });
@@ -220,6 +223,9 @@ export class ClientMachine extends Machine implements Daemon {
     if (origin === clientUrl && stage === 'hung') return this.process.admin(() => null);
     if (origin === clientUrl) return isServing && client.serve ? client.serve(request) : null;
     const isUp = origin === publicUrl || (origin === beaconUrl && !this.isBeaconDown);
+    if (isUp && origin === beaconUrl && this.isBeaconStalled && request.url.endsWith('/health')) {
+      return { status: 206, text: '' };
+    }
     return isUp ? this.#client.network.serve(request) : null;
   }
 

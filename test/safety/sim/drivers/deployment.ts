@@ -51,7 +51,7 @@ interface ValidatorsFile {
 }
 
 const buildFile = (
-  { setup, policy, model, arrangement }: Plan,
+  { setup, policy, model, arrangement, approvalMs }: Plan,
   network: Network,
 ): ValidatorsFile => {
   const file = yaml({
@@ -61,6 +61,7 @@ const buildFile = (
       ...model.policy,
       mode: setup === 'auto' ? 'auto' : 'approve',
       approvers: ['role/approver'],
+      ...(approvalMs && { approvalMs }),
       onControlPlaneLoss: policy,
       powerOn: true,
     },
@@ -101,6 +102,7 @@ export class Deployment {
   lastSigner: ClientMachine | undefined;
   /** Those who decide the next request. */
   readonly approvers: ApproverKind[];
+  readonly downVantages = new Set<string>();
   #lastDutyMs = -Infinity;
 
   constructor({ plan, network, folder, createDriver }: DeploymentOptions) {
@@ -162,15 +164,17 @@ export class Deployment {
             kind: 'staleRead',
             signal,
             effect: () =>
-              this.network.serve(
-                {
-                  method: body === undefined ? 'GET' : 'POST',
-                  url: url.pathname + url.search,
-                  headers: {},
-                  body: body === undefined ? '' : JSON.stringify(body),
-                },
-                name,
-              ),
+              this.downVantages.has(name)
+                ? { status: 503, text: '' }
+                : this.network.serve(
+                    {
+                      method: body === undefined ? 'GET' : 'POST',
+                      url: url.pathname + url.search,
+                      headers: {},
+                      body: body === undefined ? '' : JSON.stringify(body),
+                    },
+                    name,
+                  ),
           }) as Promise<Response>,
     );
     // Duty health has its own simulation, in test/system/watch/.

@@ -20,6 +20,8 @@ export interface Site {
   readonly hasOwnKey: boolean;
   readonly process: ClientProcess;
   readonly callGuard: Handler;
+  /** Ethereum: its beacon nodes have lost the chain. */
+  readonly isStalled?: () => boolean;
   /** @param isCurrent false for a past duty, which a client signs while it catches up. */
   readonly onSigned: (isCurrent: boolean) => void;
 }
@@ -81,7 +83,11 @@ export interface Network extends Enrolment {
   readonly customers?: Customers;
   /** CometBFT: null halts the chain, and an id continues it under that id. */
   setChainId?(id: string | null): void;
+  /** CometBFT: from now on, no block is made without the validator's vote. */
+  requireValidator?(): void;
   stallFinality?(isStalled: boolean): void;
+  /** Ethereum: none of the keys has been activated, and so none has duties. */
+  deactivateKeys?(): void;
   /** What the stash does before a planned move. @returns how long it takes to have effect. */
   setKeys?(node: string): number;
 }

@@ -76,6 +76,7 @@ class Hub implements Network {
   #requests = 0;
   #chainId = chainId;
   #isHalted = false;
+  #needsValidator = false;
   readonly #isAgreed: (height: number) => boolean;
 
   /** @param isAgreed whether all nodes ask for the same block at this height. */
@@ -124,9 +125,15 @@ class Hub implements Network {
     this.#chainId = id ?? this.#chainId;
   }
 
+  requireValidator(): void {
+    this.#needsValidator = true;
+  }
+
   tick(): void {
     if (this.#isHalted) return;
-    this.#ticks += 1;
+    const endsHeight = (this.#ticks + 1) % ticksPerBlock === 0;
+    const lacksVote = this.#needsValidator && !this.#committed.has(this.#head + 1);
+    if (!endsHeight || !lacksVote) this.#ticks += 1;
     const height = this.#head + 1;
     for (const node of this.#nodes) {
       const { stage, pid } = node.site.process;

@@ -137,6 +137,7 @@ class BeaconChain implements Network {
   readonly #clients: { site: Site; attester: Attester; lastDone: string }[] = [];
   readonly votes: Duty[] = [];
   #ticks: number;
+  #isStalled = false;
 
   constructor(mode: EthereumNode['mode'], firstSlot: number, keyCount: number) {
     const firstKeys = publicKeys.slice(0, keyCount);
@@ -169,24 +170,36 @@ class BeaconChain implements Network {
     };
   }
 
+  stallFinality(isStalled: boolean): void {
+    this.#isStalled = isStalled;
+  }
+
+  deactivateKeys(): void {
+    this.#state.keys.clear();
+  }
+
   tick(): void {
     this.#ticks += 1;
     const slot = Math.floor(this.#ticks / ticksPerSlot);
     const target = Math.floor(slot / slotsPerEpoch);
-    Object.assign(this.#state, { head: slot, finalized: target - 2, justified: target - 1 });
+    this.#state.head = slot;
+    if (!this.#isStalled)
+      Object.assign(this.#state, { finalized: target - 2, justified: target - 1 });
+    if (this.#state.keys.size === 0) return;
+    const source = this.#state.justified ?? 0;
     const key = publicKeys[slot % slotsPerEpoch] ?? '';
     if (target > (this.#elsewhere.get(key) ?? Infinity)) {
       this.#elsewhere.set(key, target);
-      this.votes.push({ key, source: target - 1, target, fill: 'ee', slot, isElsewhere: true });
+      this.votes.push({ key, source, target, fill: 'ee', slot, isElsewhere: true });
       this.#state.voted.add(slot);
     }
     for (const [index, client] of this.#clients.entries()) {
-      const { process, onSigned } = client.site;
+      const { process, onSigned, isStalled } = client.site;
       const attempt = `${process.pid} ${slot}`;
-      if (process.stage !== 'running' || client.lastDone === attempt) continue;
+      if (process.stage !== 'running' || client.lastDone === attempt || isStalled?.()) continue;
       // Each attempt sees another head.
       const fill = `${index}${this.#ticks % ticksPerSlot}`;
-      const duty = { key, source: target - 1, target, fill, slot };
+      const duty = { key, source, target, fill, slot };
       const spare = spareKeys[slot % slotsPerEpoch];
       if (spare) {
         const extra = { ...duty, key: spare.publicKey };
