@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { listOpenPages, type TopicMessage } from '../pages.ts';
+import { measureStep } from './budgets.ts';
 import { checkOutcome, waitForSigners } from './check.ts';
 import { listNewMessages, type Life, type MachineEvent } from './life.ts';
 import { judgeMessages } from './messages.ts';
@@ -133,19 +134,21 @@ export const actions: Readonly<Record<StepName, (life: Life) => Promise<unknown>
   },
 };
 
-/** @returns the step's messages, and what is wrong with them. @throws Error at any other fault. */
+/** @returns the step's messages and cost, and what is wrong with them. @throws Error at any other fault. */
 export const runAction = async (
   life: Life,
   step: StepName | OwnStepName,
   action: (life: Life) => Promise<unknown>,
 ) => {
   const { arrangement, holder } = life;
-  await action(life);
-  await checkOutcome(life);
+  const measured = await measureStep(life.environment.meter, { step, arrangement }, async () => {
+    await action(life);
+    await checkOutcome(life);
+  });
   const messages = listNewMessages(life);
   life.knownMessages += messages.length;
   const faults = judgeMessages({ arrangement, step, hasMoved: life.holder !== holder }, messages);
-  return { messages, faults };
+  return { messages, cost: measured.cost, faults: [...measured.faults, ...faults] };
 };
 
 /** @param action replaces the step's own. */

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import type { fleetJson } from '../../../cli/commands/status/json.ts';
 import type { TopicMessage } from '../pages.ts';
+import type { DutyMeter } from './budgets.ts';
 import type { Arrangement } from './rows.ts';
 
 /** One validator while a test leads it through its life, on the rig or in the simulator. */
@@ -20,6 +21,8 @@ export type MachineEvent =
 /** The machines, the chain and the operator's terminal. Nodes are given by name. */
 export interface Environment {
   readonly nodes: readonly [holder: string, ...standbys: string[]];
+  /** Absent where the witness sees no steady series of duties. */
+  readonly meter?: DutyMeter | undefined;
   /** Every message of the stack so far. */
   listMessages(): readonly TopicMessage[];
   /** Lets time pass until `check` no longer throws. @throws its last error after a time limit. */

@@ -9,7 +9,7 @@ import type { Scheduler } from '../scheduler.ts';
 
 /** The chance of each event that EC2 or a third party causes. */
 const chances = { launchedToHibernate: 0.25, hibernated: 0.2, startedAgain: 0.3, lag: 0.3 };
-const maxLagMs = 6_000;
+export const maxLagMs = 6_000;
 /** A separate random stream, so that these draws do not change the rest of the run. */
 const ownStream = 0xec2;
 

@@ -5,6 +5,8 @@ import { parseDistressCode } from '../../../../core/compat/legacy-text.ts';
 import { maxEpochWaitMs } from '../../../../core/failover/assess/unsettled.ts';
 import { keyTrialMs } from '../../../../core/guard/key-trial.ts';
 import { eip3076 } from '../../../../core/safety/watermark.ts';
+import { measureStep } from '../../../support/life-cycle/budgets.ts';
+import { waitForSigners } from '../../../support/life-cycle/check.ts';
 import type { Arrangement } from '../../../support/life-cycle/rows.ts';
 import { validator } from '../enrolment.ts';
 import { jo, robin } from '../operators.ts';
@@ -62,6 +64,34 @@ const expectKeysToVote = async (operator: ChangingOperator, { world, network }: 
 };
 
 describe('without a fault', () => {
+  const changeTiming = (operator: ChangingOperator) => operator.changeTiming();
+  const toggleKey = (operator: ChangingOperator) => operator.toggleKey(0);
+  const keyChanges = [
+    ['add a key', toggleKey],
+    ['remove a key', toggleKey],
+  ] as const;
+
+  test.each([
+    ['cometbft', [['change the policy', changeTiming]]],
+    ['ethereum-signer', [...keyChanges, ['change the policy', changeTiming]]],
+    ['ethereum-keymanager', keyChanges],
+  ] as const)('each change stays within its budget of missed duties: %s', (name, changes) =>
+    run(models[name], { arrangement: 'standby' }, async (operator, deployment) => {
+      for (const [step, change] of changes) {
+        const { meter } = operator.environment;
+        const { term } = deployment.world.lease();
+        const { faults } = await measureStep(meter, { step, arrangement: 'standby' }, async () => {
+          await change(operator);
+          await operator.environment.eventually(() => {
+            expect(deployment.world.lease()).toMatchObject({ term: term + 2, phase: 'HELD' });
+          });
+          await waitForSigners(operator.environment, [deployment.holder.name]);
+        });
+        expect(faults).toEqual([]);
+      }
+    }),
+  );
+
   test.each(['one-node', 'standby'] as const)(
     "an added key costs the others only their client's restart: %s",
     (arrangement) =>

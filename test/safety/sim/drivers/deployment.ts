@@ -44,7 +44,7 @@ const repeatAfterMs = 60_000;
 const surveyMs = 60_000;
 const maxRepeats = 12;
 /** From the loss of power until EC2 reports `stopped`, as in bench:uptime. */
-const stopReportMs = 18_000;
+export const stopReportMs = 18_000;
 
 interface ValidatorsFile {
   readonly validators: [{ nodes: object[] } & Record<string, unknown>];

@@ -11,18 +11,21 @@ import { gate } from '../../../../cli/operations/gate/gate.ts';
 import { submitDecision } from '../../../../cli/operations/move/decision.ts';
 import { failover } from '../../../../cli/operations/move/failover.ts';
 import { seal } from '../../../../cli/operations/seal/seal.ts';
+import type { DutyMeter } from '../../../support/life-cycle/budgets.ts';
 import { waitForSigners } from '../../../support/life-cycle/check.ts';
 import type { Environment, FleetStatus, MachineEvent } from '../../../support/life-cycle/life.ts';
 import { createClients } from '../cloud/clients.ts';
+import { maxLagMs } from '../cloud/ec2.ts';
 import { validator } from '../enrolment.ts';
 import { approverArns, jo, robin, toCaller } from '../operators.ts';
 import { advance } from '../unattended.ts';
 import type { ClientMachine } from './client-machine.ts';
 import { ClientProcess } from './client-process.ts';
-import type { Deployment } from './deployment.ts';
+import { stopReportMs, type Deployment } from './deployment.ts';
 
 /** The life cycle's machines and commands in the simulator. The installer is a model here. */
 
+/** Only ends a run that is stuck. What a step may cost is in its budget. */
 const limitMs = 30 * 60_000;
 const approveAfterMs = 10_000;
 const yes = { yes: true };
@@ -48,12 +51,27 @@ const events: Readonly<Record<MachineEvent, (machine: ClientMachine) => unknown>
 
 export class SimEnvironment implements Environment {
   readonly nodes: Environment['nodes'];
+  readonly meter: DutyMeter;
   readonly #deployment: Deployment;
 
   constructor(deployment: Deployment) {
     this.#deployment = deployment;
     const [, ...standbys] = deployment.machines.map(({ name }) => name);
     this.nodes = [deployment.world.config.holder, ...standbys];
+    const { model, plan, world } = deployment;
+    const { loadMs, replayMs, stopMs } = plan.pace;
+    this.meter = {
+      pace: {
+        chain: world.config.chain,
+        dutyMs: model.dutyMs,
+        epochMs: model.sessionMs ?? model.keyDutyMs,
+        stopMs,
+        startMs: loadMs + replayMs,
+        powerMs: stopReportMs + maxLagMs,
+        commandMs: approveAfterMs,
+      },
+      countMissedMs: async () => deployment.missedMs,
+    };
   }
 
   #getMachine(node: string): ClientMachine {
@@ -139,6 +157,7 @@ export class SimEnvironment implements Environment {
     this.#deployment.boot();
     this.#deployment.startSurvey();
     await waitForSigners(this, [this.nodes[0]]);
+    this.#deployment.missedMs = 0;
     for (const { process } of machines) process.pace = plan.pace;
     const validators = file.validators.map(({ id, chain, vantages }) => ({ id, chain, vantages }));
     const watched = this.write('watched.yaml', JSON.stringify({ ...file, validators }));

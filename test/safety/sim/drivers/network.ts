@@ -99,6 +99,8 @@ export interface DriverModel {
   readonly dutyMs: number;
   /** The time between two duties that the chain shows for one key, if that is longer. */
   readonly keyDutyMs?: number;
+  /** Polkadot: new keys take effect after two of these. */
+  readonly sessionMs?: number;
   /** A client on a main network. Random runs also use faster ones. */
   readonly pace: Pace;
   /** Whether the chain lets Baton fail over without approval. */

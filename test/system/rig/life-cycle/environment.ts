@@ -43,6 +43,7 @@ export const toEnvironment = (deployment: Deployment): Environment => {
   const identity = usesProtect ? `${validator}.identity.txt` : 'identity.txt';
   const environment: Environment = {
     nodes: [amber.name, ...standbys.map(({ name }) => name)],
+    meter: setUp.meter,
     eventually,
     listMessages: () =>
       station.aws.cloud.published.filter(({ subject }) => !selfTest.test(subject)),

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Environment } from '../../../support/life-cycle/life.ts';
 
+/** Only ends a run that is stuck. What a step may cost is in its budget. */
 const limitMs = 600_000;
 
 export const eventually: Environment['eventually'] = async (check, pauseMs = 500) => {

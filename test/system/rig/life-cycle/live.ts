@@ -77,6 +77,7 @@ export const live = async (
     const take = async (): Promise<Machine> => {
       const outcome = await run();
       for (const { subject, message } of outcome.messages) log(`MESSAGE ${subject}\n${message}`);
+      log(`COST ${outcome.cost}`);
       for (const fault of outcome.faults) addFault(fault);
       return getHolder();
     };

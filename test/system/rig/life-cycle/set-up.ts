@@ -1,4 +1,5 @@
 import type { Watermark } from '../../../../core/safety/watermark.ts';
+import type { DutyMeter } from '../../../support/life-cycle/budgets.ts';
 import type { OwnStepName, StepName } from '../../../support/life-cycle/steps.ts';
 import type { NodeName } from '../net.ts';
 import type { Machine } from './machine.ts';
@@ -16,8 +17,12 @@ export interface SetUpOptions {
   readonly log: (text: string) => void;
 }
 
+/** On a busy machine. The clients have next to no data to load. */
+export const rigPace = { stopMs: 5_000, startMs: 15_000, powerMs: 30_000, commandMs: 30_000 };
+
 /** Judges from the chain and the clients, without asking Baton. */
 export interface Witness {
+  readonly meter?: DutyMeter;
   /** Waits for a new duty. @returns the machines that signed it, or none if the chain lacks it. */
   findSigners(machines: readonly Machine[]): Promise<NodeName[]>;
   /** What the chain would punish, since it began. */

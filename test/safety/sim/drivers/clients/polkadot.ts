@@ -149,6 +149,7 @@ export const polkadot = (mode: PolkadotNode['mode']): DriverModel => ({
   kind: 'polkadot',
   tickMs: blockMs,
   dutyMs: blockMs,
+  sessionMs: sessionBlocks * blockMs,
   pace: { loadMs: 150_000, replayMs: 5_000, stopMs: 5_000, adminMs: 10 },
   allowsAuto: false,
   hasDistinctKeys: mode === 'distinct-keys',

@@ -7,11 +7,12 @@ import { homeSite } from '../../../../../local/aws/sites.ts';
 import { cometbftBinary } from '../../../../../local/testnet/binary.ts';
 import { active, editToml, standby, Testnet } from '../../../../../local/testnet/testnet.ts';
 import { Guide } from '../../../../support/guide.ts';
+import type { DutyMeter } from '../../../../support/life-cycle/budgets.ts';
 import type { Arrangement } from '../../../../support/life-cycle/rows.ts';
 import { chainAddress, nodeAddress } from '../../net.ts';
 import { machineIds, type Machine } from '../machine.ts';
 import type { Operator } from '../operator.ts';
-import type { SetUp, SetUpOptions, Witness } from '../set-up.ts';
+import { rigPace, type SetUp, type SetUpOptions, type Witness } from '../set-up.ts';
 import type { TerminalScript } from '../terminal.ts';
 import { listCometbftChanges } from './cometbft-changes.ts';
 
@@ -34,7 +35,24 @@ const hasVoted = async (machine: Machine, height: number): Promise<boolean> => {
   return new RegExp(`igned and pushed vote.*Vote\\{\\S+ ${height}/`).test(stdout);
 };
 
+const createMeter = (net: Testnet): DutyMeter => {
+  let [next, missed, hasSigned] = [1, 0, false];
+  return {
+    pace: { ...rigPace, chain: { kind: 'cometbft' }, dutyMs: commitMs },
+    countMissedMs: async () => {
+      // The head's commit is not final yet, and a new chain id leaves the earlier blocks behind.
+      const head = await net.head();
+      for (next = Math.max(next, net.initialHeight); next < head; next += 1) {
+        if (await net.signedAt(next)) hasSigned = true;
+        else if (hasSigned) missed += 1;
+      }
+      return missed * commitMs;
+    },
+  };
+};
+
 const createWitness = (net: Testnet): Witness => ({
+  meter: createMeter(net),
   findSigners: async (machines) => {
     const height = (await net.head()) + 2;
     await net.waitHeight(height + 1);

@@ -21,7 +21,7 @@ const formatImport = (source: string, wallet: string): string =>
   validator accounts import ${toWalletFlags(wallet)} --keys-dir ${source}/validator_keys --account-password-file ${source}/password.txt`;
 
 const startInDocker = async ({ dir, operator }: SetUpOptions, service: string) => {
-  const { guide, shared, beaconUrls } = await startEthereumNetwork(dir);
+  const { guide, shared, beaconUrls } = await startEthereumNetwork(dir, 'signer');
   guide.substitute({ '"signerPort": 7450': `"signerPort": 7450, "clientUid": ${clientUid}` });
   const plugin = [installCompose(), '/usr/local/lib/docker/cli-plugins/docker-compose'] as const;
   return {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { systemClock as clock } from '../../../../../adapters/os/clock.ts';
 import { Guide } from '../../../../support/guide.ts';
+import type { DutyMeter } from '../../../../support/life-cycle/budgets.ts';
 import { findConflicts } from '../../../ethereum/prysm/conflicts.ts';
 import { installEthereum } from '../../../ethereum/prysm/install.ts';
 import { PrysmNet, withKeys } from '../../../ethereum/prysm/net.ts';
@@ -9,21 +10,42 @@ import { RecordingProxy } from '../../../ethereum/prysm/proxy.ts';
 import { indices, mainnetRoot, writeSharedFolder } from '../../ethereum-files.ts';
 import type { NodeName } from '../../net.ts';
 import type { Machine } from '../machine.ts';
-import type { Witness } from '../set-up.ts';
+import { rigPace, type Witness } from '../set-up.ts';
 
 /** A chain of real Prysm and geth. Each machine reaches the beacon node through a recorder. */
+
+type Mode = 'signer' | 'keymanager';
 
 /** A busy machine needs longer slots. */
 export const secondsPerSlot = Number(process.env['BATON_SLOT_SECONDS'] ?? 4);
 
-const isEveryKeyLive = async ({ url }: PrysmNet, epoch: number): Promise<boolean> => {
+const countSilentKeys = async ({ url }: PrysmNet, epoch: number): Promise<number> => {
   const response = await fetch(`${url}/eth/v1/validator/liveness/${epoch}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(indices.map(String)),
   });
   const { data } = (await response.json()) as { data: { is_live: boolean }[] };
-  return data.filter((key) => key.is_live).length === indices.length;
+  return indices.length - data.filter((key) => key.is_live).length;
+};
+
+/** The node knows an epoch's last votes only during the next one, so this counts as it goes. */
+const startMeter = (net: PrysmNet, mode: Mode): DutyMeter => {
+  const epochMs = net.slotsPerEpoch * secondsPerSlot * 1_000;
+  const dutyMs = epochMs / indices.length;
+  let [missed, hasSigned] = [0, false];
+  void (async () => {
+    for (let epoch = 0; ; epoch += 1) {
+      await net.untilSlot((epoch + 1) * net.slotsPerEpoch + 1);
+      const silent = await countSilentKeys(net, epoch).catch(() => indices.length);
+      if (hasSigned) missed += silent;
+      hasSigned ||= silent === 0;
+    }
+  })();
+  return {
+    pace: { ...rigPace, chain: { kind: 'ethereum', mode }, dutyMs, epochMs },
+    countMissedMs: async () => missed * dutyMs,
+  };
 };
 
 const createWitness = (net: PrysmNet, recorders: Record<NodeName, RecordingProxy>): Witness => ({
@@ -32,7 +54,7 @@ const createWitness = (net: PrysmNet, recorders: Record<NodeName, RecordingProxy
     const from = await net.nowSlot();
     const epoch = Math.floor(from / net.slotsPerEpoch);
     await net.untilSlot((epoch + 1) * net.slotsPerEpoch + 1);
-    if (!(await isEveryKeyLive(net, epoch))) return [];
+    if ((await countSilentKeys(net, epoch)) > 0) return [];
     const hasVoted = (name: NodeName): boolean =>
       recorders[name].published.some(
         (duty) => duty.kind === 'vote' && duty.target === epoch && duty.slot > from,
@@ -47,7 +69,7 @@ const createWitness = (net: PrysmNet, recorders: Record<NodeName, RecordingProxy
 });
 
 /** @param spareKeys how many active keys after the guide's have no client. */
-export const startEthereumNetwork = async (dir: string, spareKeys = 0) => {
+export const startEthereumNetwork = async (dir: string, mode: Mode, spareKeys = 0) => {
   const programs = await installEthereum(() => undefined);
   const options = {
     programs,
@@ -82,6 +104,7 @@ export const startEthereumNetwork = async (dir: string, spareKeys = 0) => {
     vantages,
     shared: {
       ...createWitness(net, recorders),
+      meter: startMeter(net, mode),
       // Its blocks have another graffiti.
       signTwice: async ({ name }: Machine) => {
         const url = beaconUrls[name === 'amber' ? 'birch' : 'amber'];

@@ -60,7 +60,7 @@ export const startEthereum = async (
   { dir, operator }: SetUpOptions,
   mode: 'signer' | 'keymanager',
 ): Promise<SetUp> => {
-  const network = await startEthereumNetwork(dir, mode === 'signer' ? 1 : 0);
+  const network = await startEthereumNetwork(dir, mode, mode === 'signer' ? 1 : 0);
   const { guide, shared, recorders, beaconUrls } = network;
   const installUnit = (machine: Machine, heading: string): void =>
     machine.write(unitFile, guide.file(unitFile, heading));

@@ -1,8 +1,9 @@
 import { createSocket } from 'node:dgram';
 import { join } from 'node:path';
+import type { Pace } from '../../../../support/life-cycle/budgets.ts';
 import { getHead, waitForBlock, type Timeline } from '../../hand-over/clients/timeline.ts';
 import { chainAddress, nodeAddress, type NodeName } from '../../net.ts';
-import type { Witness } from '../set-up.ts';
+import { rigPace, type Witness } from '../set-up.ts';
 
 /** Builds a fake chain from the duties that the fake clients on the machines send to it. */
 
@@ -55,8 +56,16 @@ export class FakeNetwork {
     return height;
   }
 
-  get witness(): Witness {
+  getWitness(client: Pick<Pace, 'chain' | 'epochMs'>): Witness {
+    const { blockMs } = this.timeline;
     return {
+      meter: {
+        pace: { ...rigPace, ...client, dutyMs: blockMs },
+        countMissedMs: async () => {
+          const [first = this.#height + 1] = this.#included;
+          return (this.#height + 1 - first - this.#included.size) * blockMs;
+        },
+      },
       findSigners: async () => {
         const height = await this.waitForBlocks(1);
         return this.#included.has(height) ? (this.#received.get(height) ?? []) : [];

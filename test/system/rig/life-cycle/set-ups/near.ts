@@ -51,7 +51,7 @@ export const startNear = async (
   const { account_id: accountId, public_key: publicKey } = chain.key;
   return {
     ...names,
-    ...network.witness,
+    ...network.getWitness({ chain: { kind: 'near' } }),
     binds: [[getFakeClient(installation), names.program]],
     writeFiles: () =>
       operator.init({

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { Guide } from '../../../../support/guide.ts';
-import { FakePolkadot, listKeys } from '../../../chains/fakes/polkadot/server.ts';
+import { FakePolkadot, listKeys, sessionBlocks } from '../../../chains/fakes/polkadot/server.ts';
 import { sessionKeys } from '../../hand-over/clients/polkadot.ts';
 import { getHead } from '../../hand-over/clients/timeline.ts';
 import { toMachineUrl, writeTimeline } from '../../hand-over/site.ts';
@@ -89,7 +89,10 @@ export const startPolkadot = async (
   const ownKeys = listKeys(sessionKeys.amber);
   return {
     ...names,
-    ...network.witness,
+    ...network.getWitness({
+      chain: { kind: 'polkadot', mode },
+      epochMs: sessionBlocks * network.timeline.blockMs,
+    }),
     ...(isDistinct ? { registerKeys } : { beforeHandOver: (amber) => configure(amber) }),
     binds: [[getFakeClient(installation), names.program]],
     sealFlags: '--key-file any.txt --raw',
