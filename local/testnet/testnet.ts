@@ -116,6 +116,9 @@ export interface Commit {
   readonly signers: readonly string[];
 }
 
+const isRunning = (child: ChildProcess | undefined): boolean =>
+  child?.exitCode === null && child.signalCode === null;
+
 export class Testnet {
   readonly #places: Places;
   readonly #dir: string;
@@ -291,7 +294,7 @@ export class Testnet {
    */
   startPeers(nodes = peers): void {
     for (const node of nodes) {
-      if (this.#peers[node - 1]) continue;
+      if (isRunning(this.#peers[node - 1])) continue;
       const log = openSync(join(this.#dir, `node${node}.log`), 'a');
       const child = spawn('sh', ['-c', keeper, 'keeper', ...this.getArgv(node)], {
         stdio: ['pipe', log, log],
@@ -301,10 +304,9 @@ export class Testnet {
     }
   }
 
-  /** Stops one of the other validators permanently. */
   async stopPeer(node: 1 | 2 | 3): Promise<void> {
     const child = this.#peers[node - 1];
-    if (!child) return;
+    if (!child || !isRunning(child)) return;
     const ended = once(child, 'exit');
     child.stdin?.end();
     await ended;
@@ -417,9 +419,7 @@ export class Testnet {
   }
 
   async close(): Promise<void> {
-    const exits = this.#peers
-      .filter((child) => child.exitCode === null && child.signalCode === null)
-      .map((child) => once(child, 'exit'));
+    const exits = this.#peers.filter(isRunning).map((child) => once(child, 'exit'));
     for (const child of this.#peers) child.stdin?.end();
     await Promise.all(exits);
   }

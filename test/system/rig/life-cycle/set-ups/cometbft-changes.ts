@@ -46,6 +46,15 @@ const changeChainId = async (
   if ((await net.missed(first, first + 2)) === 3) addFault('no vote in the first three blocks');
 };
 
+/** Without one peer, a watermark above the last vote would halt the chain for good. */
+const renewNeededTerm = async ({ net }: Chain, { typeAndApprove }: StepSite): Promise<void> => {
+  await net.stopPeer(3);
+  await net.waitHeight((await net.head()) + 2);
+  await typeAndApprove('baton switchover hub-1 --in-place');
+  await net.waitHeight((await net.head()) + 2);
+  net.startPeers([3]);
+};
+
 const changePolicy =
   ({ operator }: Chain, onControlPlaneLoss: string, leaseMs: number) =>
   async ({ machines, typeAndApprove }: StepSite): Promise<void> => {
@@ -66,6 +75,7 @@ const changePolicy =
   };
 
 export const listCometbftChanges = (chain: Chain): OwnStep[] => [
+  { name: 'renew the term', make: (site) => renewNeededTerm(chain, site) },
   { name: 'change the chain id', make: (site) => changeChainId(chain, site) },
   { name: 'change the policy', make: changePolicy(chain, 'stop', 30_000) },
   // The faults that follow are tested under the guide's policy.
