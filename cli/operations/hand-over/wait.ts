@@ -33,6 +33,8 @@ export const describeStopLength = ({ chain }: ValidatorConfig): string =>
 
 /** A wait says again what it waits for after this time. */
 const reminderMs = 120_000;
+/** After a hand-over that has succeeded, the guard's last report is outdated for a moment. */
+const reportMs = 15_000;
 
 export type Unfinished = 'interrupted' | 'timeout';
 
@@ -93,6 +95,7 @@ export class HandOverWait {
     const maxUndecided = this.#watch.undecidedLimitMs / getPollMs(config);
     let undecided = 0;
     let isRunning = handOver !== undefined;
+    let quietPolls = isRunning ? reportMs / getPollMs(config) : 0;
     const onEnd = (): void => {
       isRunning = false;
     };
@@ -104,6 +107,8 @@ export class HandOverWait {
       if (isRunning) return this.#explain(`the hand-over on ${config.holder}`);
       await handOver;
       if (pending) {
+        quietPolls -= 1;
+        if (quietPolls >= 0) return null;
         const { node, message, fix } = pending;
         return this.#explain(
           `the guard on ${node.name}, whose last report says that ${message}`,
