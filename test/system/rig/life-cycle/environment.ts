@@ -90,8 +90,7 @@ export const toEnvironment = (deployment: Deployment): Environment => {
     approve: async (plan) => {
       const command = `baton approve ${validator} --plan ${plan}`;
       if (!terminal) await operator.typeAsApprover(command);
-      // A single operator approves at the prompt of the command that has made the request.
-      else if (!operator.isInCommand) await operator.type(command);
+      else if (!operator.isAskedToApprove) await operator.type(command);
     },
     readmit: (node) =>
       operator.type(`baton readmit ${validator} ${node} --reason "It is repaired."`),

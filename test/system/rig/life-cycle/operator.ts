@@ -21,15 +21,16 @@ export class Operator {
   readonly missingLines: string[] = [];
   readonly #station: Workstation;
   readonly #log: (text: string) => void;
-  #running = 0;
+  readonly #running = new Set<string>();
 
   constructor(station: Workstation, log: (text: string) => void) {
     this.#station = station;
     this.#log = log;
   }
 
-  get isInCommand(): boolean {
-    return this.#running > 0;
+  /** These commands assume the operator's role for their request. An administrator is no approver. */
+  get isAskedToApprove(): boolean {
+    return [...this.#running].some((line) => /^baton (apply|node add) /.test(line));
   }
 
   /** Confirms every question. @throws Error if the command ends with another exit code. */
@@ -39,9 +40,9 @@ export class Operator {
       /Type (\S+) to (retire it|close its arbiter): $/.exec(prompt)?.[1] ??
       answerPrompt(prompt, answers);
     this.#log(`$ ${line}`);
-    this.#running += 1;
+    this.#running.add(line);
     const output = await this.#station.must(line, { ...options, answer, limitMs }, exitCode);
-    this.#running -= 1;
+    this.#running.delete(line);
     if (!/^sam |status --json/.test(line)) this.#log(output);
     return output;
   }
