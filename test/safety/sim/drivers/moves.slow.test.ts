@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { failover } from '../../../../cli/operations/move/failover.ts';
 import { maxEpochWaitMs } from '../../../../core/failover/assess/unsettled.ts';
+import { getBudgetMs } from '../../../support/life-cycle/budgets.ts';
 import { validator } from '../enrolment.ts';
 import { listAttempts } from '../on-call.ts';
 import { robin } from '../operators.ts';
@@ -108,6 +109,8 @@ interface Condition {
   /** While it waits for approval. */
   readonly meanwhile?: (scene: Scene) => unknown;
   readonly end?: string;
+  /** A client asks for each vote once, and this one was refused as a standby. */
+  readonly restartsStandby?: true;
 }
 
 // With distinct keys the stash moves the duties, so a switchover is no measure.
@@ -119,6 +122,7 @@ const conditions: readonly Condition[] = [
     title: 'the chain needs this vote',
     drivers: ['cometbft'],
     prepare: ({ deployment }) => deployment.network.requireValidator?.(),
+    restartsStandby: true,
   },
   {
     title: 'the chain does not finalize',
@@ -171,6 +175,45 @@ describe.each(conditions)('when $title', ({ drivers: names, prepare, meanwhile, 
     // The two runs meet the duties at different moments.
     expect(inPlaceMs).toBeLessThanOrEqual(switchoverMs + restartMs + dutyMs);
   });
+});
+
+const failoverConditions: readonly Condition[] = [
+  // A failover that is refused without a vantage, and Ethereum's stalls, have their own tests.
+  ...conditions.filter(({ end, drivers: names }) => !end && names !== ethereumModes),
+  {
+    title: 'the approver takes 3 hours',
+    drivers,
+    meanwhile: (scene) => scene.wait(180 * minuteMs),
+  },
+];
+
+describe.each(failoverConditions)('a client that cannot start, when $title', (condition) => {
+  const { drivers: names, prepare, meanwhile, restartsStandby } = condition;
+  test.each(names)('is replaced within the budget from the approval on: %s', (name) =>
+    run(name, async (scene) => {
+      const { deployment } = scene;
+      const { environment } = scene.operator;
+      const { holder, standby, world } = deployment;
+      // Baton starts no failover of an Ethereum set this soon after its enrolment.
+      await scene.wait(models[name].kind === 'ethereum' ? maxEpochWaitMs : minuteMs);
+      await prepare?.(scene);
+      await environment.cause('break', holder.name);
+      await scene.findRequest(5 * minuteMs);
+      await meanwhile?.(scene);
+      const invoke = vi.spyOn(world.lambda, 'invoke');
+      deployment.missedMs = 0;
+      await scene.approve();
+      expect([await scene.finish(), deployment.lastSigner?.name]).toEqual(['Done', standby?.name]);
+      const { pace } = environment.meter;
+      const restartMs = restartsStandby ? pace.stopMs + pace.startMs : 0;
+      const budgetMs = getBudgetMs('cannot start', 'standby', pace) + restartMs;
+      expect(deployment.missedMs).toBeLessThanOrEqual(budgetMs);
+      // ReleaseKey says so if the proof has a record, and it has not used that.
+      const results = JSON.stringify(invoke.mock.settledResults);
+      expect(results).toContain('Released the key');
+      expect(results).not.toContain('is an estimate');
+    }),
+  );
 });
 
 test('a holder that never reads its term in place is not announced as signing in it', () =>

@@ -5,7 +5,7 @@ import type { ConnectionOptions } from '../../../../../chains/cometbft/node/priv
 import { voteTypes, type Vote } from '../../../../../chains/cometbft/node/privval/read.ts';
 import { untilAborted } from '../../../../../chains/interface/node/driver.ts';
 import { getJson } from '../../../../../chains/shared/rpc/http.ts';
-import { consensusState } from '../../../../support/chains/cometbft-round.ts';
+import { consensusState, voterAddresses } from '../../../../support/chains/cometbft-round.ts';
 import { makeCommit, makeStatus, makeValidators } from '../../../../support/chains/cometbft-rpc.ts';
 import { countRepeats } from '../../../../system/chains/fakes/node-head.ts';
 import { publicKey, seed } from '../../enrolment.ts';
@@ -23,6 +23,9 @@ const blockMs = 2_000;
 const ticksPerBlock = 2;
 const firstHeight = 100;
 const address = toAddress(publicKey);
+const begun = { step: 1, prevotes: [] };
+/** A round that lacks only this validator's precommit. */
+const waiting = { step: 6, prevotes: [...voterAddresses, address], precommits: voterAddresses };
 
 interface Duty {
   readonly height: number;
@@ -88,6 +91,10 @@ class Hub implements Network {
     return Math.floor(this.#ticks / ticksPerBlock);
   }
 
+  get #lacksVote(): boolean {
+    return this.#needsValidator && !this.#committed.has(this.#head + 1);
+  }
+
   createClient(site: Site): Client {
     const { process } = site;
     const files = new CometbftHome(site);
@@ -132,8 +139,7 @@ class Hub implements Network {
   tick(): void {
     if (this.#isHalted) return;
     const endsHeight = (this.#ticks + 1) % ticksPerBlock === 0;
-    const lacksVote = this.#needsValidator && !this.#committed.has(this.#head + 1);
-    if (!endsHeight || !lacksVote) this.#ticks += 1;
+    if (!endsHeight || !this.#lacksVote) this.#ticks += 1;
     const height = this.#head + 1;
     for (const node of this.#nodes) {
       const { stage, pid } = node.site.process;
@@ -181,7 +187,7 @@ class Hub implements Network {
       case '/validators':
         return json({ result: makeValidators([address]) });
       case '/consensus_state':
-        return json(consensusState({ height: head + 1, step: 1, prevotes: [] }));
+        return json(consensusState({ height: head + 1, ...(this.#lacksVote ? waiting : begun) }));
       default:
         return { status: 404, text: '' };
     }
