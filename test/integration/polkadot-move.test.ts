@@ -3,7 +3,7 @@ import { createChains } from '../../chains/queries/index.ts';
 import { assess } from '../../functions/failover/assess.ts';
 import { verify } from '../../functions/failover/verify.ts';
 import { probeUntilVerdict } from '../../functions/watch/probe-vantages.ts';
-import { birch, makeLease, robin, run, t, v } from '../support/core.ts';
+import { birch, makeLease, proof, robin, run, t, v } from '../support/core.ts';
 import { FakeWorld, never } from '../support/deps.ts';
 import { call, failingWorld } from '../support/failover.ts';
 import { genesisHash } from '../system/chains/fakes/polkadot/relay-rpc.ts';
@@ -47,7 +47,14 @@ test('Verify confirms the first bitfield that was signed above the starting wate
   const { world, relay, deps } = setUp((height) => height <= head + 2 || height >= head + 4);
   const watermark = { kind: 'slot', slot: head + 1 } as const;
   const claim = run('one');
-  world.lease = makeLease({ term: t(2), phase: 'RELEASED', holder: birch, claim, watermark });
+  world.lease = makeLease({
+    term: t(2),
+    phase: 'RELEASED',
+    holder: birch,
+    claim,
+    watermark,
+    evidence: proof(),
+  });
   const input = {
     validator: v,
     term: t(2),

@@ -139,8 +139,8 @@ export const leaseBugs: readonly Bug[] = [
     edits: [
       edit(
         'cli/operations/admission/owners.ts',
-        'for (const [id, owned] of byOwner) takeovers.push(await requireFenced(context, query, id, owned));',
-        '',
+        'const takeOver = await requireFenced(context, query, id, owned);',
+        'const takeOver: Takeover = async () => [];',
       ),
     ],
     catchers: [sim('--operator', '--seeds', '80')],
