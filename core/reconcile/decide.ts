@@ -137,7 +137,11 @@ const findReasonToIdle = (observed: Observed): Decision | null => {
   if (lease?.claim === endClaim) return wait('Retired', 'An operator has ended the lease.');
   if (lease && isMidMove(lease)) return null;
   if (verdict === 'healthy') {
-    return lease?.phase === 'RELEASED' ? null : wait('Healthy', 'The validator signs.');
+    if (lease?.phase !== 'RELEASED') return wait('Healthy', 'The validator signs.');
+    // Verify could not succeed, and each attempt would hold up a failover.
+    const report = lease.evidence ? undefined : observed.reports[lease.holder];
+    const isInOldTerm = report !== undefined && (report.armedTerm ?? 0) < lease.term;
+    return isInOldTerm ? wait('Healthy', 'The holder signs, but has not read its new term.') : null;
   }
   if (!isDown(observed)) return wait('NotDown', `The verdict is ${verdict}, not failing.`);
   return isAlertOnly(config) ? wait('AlertOnly', 'Its policy allows only alerts.') : null;

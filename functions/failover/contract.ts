@@ -246,6 +246,8 @@ const height = z.number().int().min(0).nullable();
 export const verifyMemory = z.object({
   /** The chain's head at the first pass: only signatures above it count. */
   height,
+  /** From Reinstate: the new term changes nothing, so signatures of the holder's old one count too. */
+  acceptsOldTerm: z.literal(true).optional(),
   /** `waitedMs` when the holder's client was last seen starting. */
   startingMs: z.number().optional(),
   /** On a chain that only counts work: `waitedMs` at the last search, and each vantage's counters. */
@@ -332,6 +334,8 @@ export const reinstate = {
     holder: nodeId,
     /** Set if the holder has not relinquished yet, and the task must be repeated. */
     state: z.literal('stopping').optional(),
+    /** What Verify begins with. */
+    baseline: verifyMemory.optional(),
     waitedMs: waitedMs.optional(),
     sentence,
   }),

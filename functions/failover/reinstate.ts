@@ -6,9 +6,10 @@ import { BatonError } from '../../core/errors.ts';
 import { encodeContinuation } from '../../core/failover/continuation.ts';
 import { isInPlace, type Plan } from '../../core/failover/plan.ts';
 import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
+import { listDifferentIdentity } from '../../core/guard/settings-digest.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite, type Lease, type Sealed } from '../../core/safety/lease.ts';
-import { findContinuedTerm } from '../../core/safety/term-keys.ts';
+import { findContinuedTerm, keyFields } from '../../core/safety/term-keys.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { requireNoPendingOrder } from '../queries/power-orders.ts';
@@ -187,7 +188,10 @@ export const reinstate: Task<
     }),
     signal,
   );
-  const output = toOutput(next.term);
+  const otherKeys = listDifferentIdentity(keyFields.parse(config.chain), report?.build ?? '');
+  const changesNothing = plan?.candidate !== lease.holder && otherKeys.length === 0;
+  const baseline = changesNothing && ({ height: null, acceptsOldTerm: true } as const);
+  const output = { ...toOutput(next.term), ...(baseline && { baseline }) };
   const note = failedTrial
     ? ` Any added key waits until you restart the holder's client, because ${failedTrial}.`
     : '';

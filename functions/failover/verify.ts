@@ -113,7 +113,8 @@ const explainWatermarkBlock = async (
  * only once the holder has had duties.
  *
  * A holder that got its term without a fence may still be signing in the old one, with the old keys.
- * Its signatures count only once its guard reports the new term.
+ * Its signatures count only once its guard reports the new term, unless that term only ends a failed
+ * move.
  */
 export const verify: Task<
   typeof contract,
@@ -152,7 +153,7 @@ export const verify: Task<
       confirmations > 0 && results.every((result) => result.signed || isAway(result));
     const isAgreed = confirmations >= config.policy.verdict.vantages;
     const isSigned =
-      (isAgreed && lease.evidence !== undefined) ||
+      (isAgreed && (lease.evidence !== undefined || memory.acceptsOldTerm === true)) ||
       ((isAgreed || isUndisputed) && (await reportsSigning(deps, lease, signal)));
     if (results.length > 0) isInOldTerm = isAgreed && !isSigned;
     if (isSigned) doubt ??= await findDoubt(above);

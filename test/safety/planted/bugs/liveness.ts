@@ -36,7 +36,11 @@ export const livenessBugs: readonly Bug[] = [
     story: 'Watch is content with a holder that signs, although its lease is still RELEASED.',
     violates: 'liveness',
     edits: [
-      edit('core/reconcile/decide.ts', "lease?.phase === 'RELEASED' ? null :", 'false ? null :'),
+      edit(
+        'core/reconcile/decide.ts',
+        "if (lease?.phase !== 'RELEASED') return",
+        'if (true) return',
+      ),
     ],
     catchers: [replay('switchover', 'task Settle#all=throttled', 'enter Settle#1=stop')],
   },

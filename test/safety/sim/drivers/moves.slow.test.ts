@@ -226,7 +226,7 @@ test('a holder that never reads its term in place is not announced as signing in
     await scene.request('in place');
     await scene.approve();
     await scene.wait(3 * epochMs - minuteMs);
-    expect(world.lease().phase).toBe('RELEASED');
+    expect([world.lease().phase, world.states.executions.size]).toEqual(['RELEASED', 1]);
     await scene.operator.environment.eventually(() => expect(world.lease().phase).toBe('HELD'));
   }));
 
