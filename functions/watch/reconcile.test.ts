@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import type { Attempt } from '../../core/failover/attempts.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { birch, fencing, makeApproval, robin, run, v } from '../../test/support/core.ts';
+import { birch, fencing, makeApproval, proof, robin, run, v } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { failingWorld, watchUntil } from '../../test/support/failover.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -46,7 +46,7 @@ describe('while the verdict is healthy', () => {
     'a new watcher starts one execution for a term that was left in %s, outside the hourly limit',
     async (phase) => {
       const world = new FakeWorld();
-      world.lease = fencing({ phase });
+      world.lease = fencing({ phase, ...(phase === 'RELEASED' && { evidence: proof() }) });
       world.execution = { status: 'ABORTED', stoppedMs: world.clock.epochMs() - 9_000 };
       const deps = world.deps();
       const count = vi.spyOn(deps.limits, 'count');
@@ -60,6 +60,14 @@ describe('while the verdict is healthy', () => {
       expect(count).not.toHaveBeenCalled();
     },
   );
+
+  test('a term in place is not settled while its holder reports an older one', async () => {
+    const world = new FakeWorld();
+    world.lease = fencing({ phase: 'RELEASED' });
+    world.execution = { status: 'ABORTED', stoppedMs: world.clock.epochMs() - 9_000 };
+    await watchFor(world, 72_000);
+    expect(world.started).toEqual([]);
+  });
 
   test('an unfinished term waits while the fleet is frozen', async () => {
     const world = new FakeWorld();
