@@ -171,7 +171,8 @@ test('a duty covers the chain up to the height above which a signature would con
 });
 
 test('the highest watermark of a kind ignores those of other chains', () => {
-  const [low, high] = [at(10, 0, 3), at(30, 0, 3)];
+  const low = at(10, 0, 3);
+  const high = at(30, 0, 3);
   expect(maxOfKind('consensus', [low, null, high, slot(99), undefined, low])).toEqual(high);
   expect(maxOfKind('consensus', [slot(99)])).toBeNull();
 });

@@ -36,7 +36,9 @@ const hasVoted = async (machine: Machine, height: number): Promise<boolean> => {
 };
 
 const createMeter = (net: Testnet): DutyMeter => {
-  let [next, missed, hasSigned] = [1, 0, false];
+  let next = 1;
+  let missed = 0;
+  let hasSigned = false;
   return {
     pace: { ...rigPace, chain: { kind: 'cometbft' }, dutyMs: commitMs },
     countMissedMs: async () => {

@@ -33,7 +33,8 @@ const countSilentKeys = async ({ url }: PrysmNet, epoch: number): Promise<number
 const startMeter = (net: PrysmNet, mode: Mode): DutyMeter => {
   const epochMs = net.slotsPerEpoch * secondsPerSlot * 1_000;
   const dutyMs = epochMs / indices.length;
-  let [missed, hasSigned] = [0, false];
+  let missed = 0;
+  let hasSigned = false;
   void (async () => {
     for (let epoch = 0; ; epoch += 1) {
       await net.untilSlot((epoch + 1) * net.slotsPerEpoch + 1);
