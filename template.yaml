@@ -3530,7 +3530,7 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [ watch/survey.ts ]
+        EntryPoints: [ survey/survey.ts ]
         Format: esm
         OutExtension: [ .js=.mjs ]
         Target: node24

@@ -5,7 +5,7 @@ import {
   type IAMClient,
 } from '@aws-sdk/client-iam';
 import { approvingRoles } from '../../core/config/roles.ts';
-import type { Principals } from '../../core/obstacles/approvers.ts';
+import type { Principals } from '../../core/problems/obstacles/approvers.ts';
 import type { Home } from './reach.ts';
 import { withSignal } from './signal.ts';
 

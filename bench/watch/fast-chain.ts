@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { systemClock as clock } from '../../adapters/os/clock.ts';
 import { root } from '../../adapters/os/installation.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { HealthSummary } from '../../core/view/duty-health.ts';
+import type { HealthSummary } from '../../core/health/summary.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { createCosmosChain } from '../../test/support/chains/cosmos/chain.ts';
 import { getMoniker } from '../../test/support/chains/cosmos/queries.ts';

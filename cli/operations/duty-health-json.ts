@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { conditionTypes } from '../../core/config/health.ts';
 import { checkNames } from '../../core/health/checks.ts';
 import { severities, validatorStatuses } from '../../core/health/reading.ts';
-import { checkResults, healthLevels, type HealthSummary } from '../../core/view/duty-health.ts';
+import { checkResults, healthLevels, type HealthSummary } from '../../core/health/summary.ts';
 import { allVerdictStates } from '../../core/watch/verdict.ts';
 import { count, ms, text, validator } from '../io/json-fields.ts';
 

@@ -1,6 +1,25 @@
-import { getNoteShard, type ShardSummary } from './survey-notes.ts';
+import * as z from 'zod';
+import { hashJson } from '../canonical.ts';
 
 /** Divides the fleet among the surveys that run side by side. */
+
+/**
+ * The fleet's notes are sharded over sixteen items, because one write per validator would cost
+ * several times as much.
+ */
+export const getNoteShard = (validator: string): string => hashJson(validator).charAt(0);
+
+/** What one shard of the survey stores for the others. */
+export const shardSummary = z.object({
+  atMs: z.number(),
+  /** How many shards there were. */
+  shards: z.number(),
+  /** Keyed by metric name. A metric that could not be computed is left out. */
+  totals: z.record(z.string(), z.number()),
+  /** How many of its validators take up a place on each node. */
+  held: z.record(z.string(), z.number()),
+});
+export type ShardSummary = z.infer<typeof shardSummary>;
 
 /** The allowed values of SurveyShards. Each divides the sixteen items of notes evenly. */
 export const surveyShardCounts = [1, 2, 4, 8, 16] as const;

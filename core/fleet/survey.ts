@@ -11,7 +11,7 @@ import { findReleaseObstacle } from '../failover/readiness/own-key.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { dayMs, durationMs, type EpochMs } from '../safety/time.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import type { SurveyNote } from './survey-notes.ts';
+import type { ReportNotes } from '../guard/report-age.ts';
 
 /**
  * Evaluates the fleet from what is in the table. The Survey function reads, and this file
@@ -93,7 +93,7 @@ const maxNoteAgeMs = 150_000;
 
 /** What the previous survey saw, so that this one need not wait for the guards to report. */
 export const recallReports = (
-  note: SurveyNote | undefined,
+  note: { readonly reports: ReportNotes; readonly heads: readonly (number | null)[] } | undefined,
   nowMs: number,
 ): ReportMarks | undefined => {
   if (!note) return undefined;

@@ -5,7 +5,7 @@ import { findStateExits, type HistoryEvent } from '../failover/history.ts';
 import { formatDuration } from '../format.ts';
 import { tryParseJson } from '../parse.ts';
 import { measureEnded, measureSoFar } from '../watch/gap.ts';
-import type { ValidatorSnapshot } from './snapshot.ts';
+import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 
 /**
  * Downtime is the time without a signature. Conclude measures it once for each execution, and

@@ -11,7 +11,7 @@ import {
 } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { dayMs } from '../safety/time.ts';
-import { updateProblems } from './pages.ts';
+import { updateProblems } from '../alerts/pages.ts';
 import { summarizeAway } from './preferred.ts';
 import { buildValidatorStatus } from './status.ts';
 

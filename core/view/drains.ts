@@ -17,11 +17,11 @@ import { getDecisionCommands } from '../approvals/decision.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { BatchId } from '../safety/ids.ts';
 import { dayMs, formatUtc } from '../safety/time.ts';
-import type { StatusFinding } from './findings.ts';
+import type { StatusFinding } from '../problems/findings.ts';
 import { endWithPeriod, formatDuration, formatList, pluralize } from '../format.ts';
 import type { MonitoredSnapshot } from './monitored-status.ts';
-import { buildNodeViews } from './nodes.ts';
-import type { ValidatorSnapshot } from './snapshot.ts';
+import { buildNodeViews } from '../problems/nodes.ts';
+import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 
 /** Drained machines and running lists of moves, as `baton status` and the console show them. */
 

@@ -1,5 +1,5 @@
 import { describeUnknownChecks } from '../health/checks.ts';
-import type { CheckSummary } from './duty-health.ts';
+import type { CheckSummary } from '../health/summary.ts';
 
 /** The words for the results of checks, the same at a terminal and on the pages. */
 

@@ -1,4 +1,4 @@
-import { type Concern, levels } from './findings.ts';
+import { type Concern, levels } from '../problems/findings.ts';
 import type { ValidatorStatus } from './status.ts';
 import { pluralize } from '../format.ts';
 

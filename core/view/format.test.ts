@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { amber, makeConfig } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { describeStateFailure, formatPercent, getNodeName } from './format.ts';
+import { getNodeName } from '../config/node-names.ts';
+import { describeStateFailure, formatPercent } from './format.ts';
 
 test('a node is shown by its id if the configuration could not be read', () => {
   expect(getNodeName({ config: makeConfig() }, amber)).toBe('amber');

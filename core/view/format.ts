@@ -1,17 +1,7 @@
-import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { parseFailureMessage } from '../failover/failure-cause.ts';
 import { endWithPeriod } from '../format.ts';
 
-/** Formats names, shares and failures for display. */
-
-export interface Named {
-  readonly config:
-    | { readonly nodes: readonly Pick<ValidatorConfig['nodes'][number], 'id' | 'name'>[] }
-    | undefined;
-}
-
-export const getNodeName = ({ config }: Named, node: string): string =>
-  config ? nodeName(config, node) : node;
+/** Formats shares and failures for display. */
 
 /** @param share from 0 to 1. Rounded down, so that only a whole shows as 100 %. */
 export const formatPercent = (share: number, digits = 0): string =>

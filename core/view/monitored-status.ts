@@ -3,14 +3,20 @@ import { addNodesCommand } from '../config/monitored.ts';
 import type { Pause } from '../failover/limits/pause.ts';
 import { emptyHealthRecord } from '../health/record.ts';
 import { maxHealthAgeMs, type StoredHealth } from '../health/stored.ts';
+import { verdictDescriptions } from '../problems/health.ts';
 import type { ValidatorId } from '../safety/ids.ts';
-import { listDutyFindings } from './duty-findings.ts';
-import { summarizeHealth } from './duty-health.ts';
-import { describePause, sortFindings, type Evaluation, type StatusFinding } from './findings.ts';
+import { listDutyFindings } from '../problems/duty-findings.ts';
+import { summarizeHealth } from '../health/summary.ts';
+import {
+  describePause,
+  sortFindings,
+  type Evaluation,
+  type StatusFinding,
+} from '../problems/findings.ts';
 import { formatDuration } from '../format.ts';
 import { describeHealth } from './signing-status.ts';
-import type { ValidatorSnapshot } from './snapshot.ts';
-import { verdictDescriptions, type ValidatorStatus } from './status.ts';
+import type { ValidatorSnapshot } from '../problems/snapshot.ts';
+import type { ValidatorStatus } from './status.ts';
 
 /** Everything that was read about one validator that is not enrolled. */
 export interface MonitoredSnapshot {

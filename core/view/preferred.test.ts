@@ -4,7 +4,7 @@ import { birch, cedar, makeLease, makeReport } from '../../test/support/core.ts'
 import { wording } from '../../test/support/message-matchers.ts';
 import { makePlaced } from '../../test/support/placement.ts';
 import { endClaim } from '../safety/lease.ts';
-import { buildNodeViews } from './nodes.ts';
+import { buildNodeViews } from '../problems/nodes.ts';
 import { findAway, summarizeAway, type Away } from './preferred.ts';
 
 const ready: Away = { preferred: { id: birch, name: 'birch' }, notReady: null };

@@ -1,8 +1,8 @@
 import { listPreferredNodes } from '../failover/placement/placement.ts';
 import { isEnded } from '../safety/lease.ts';
 import { formatList, pluralize } from '../format.ts';
-import type { NodeView } from './nodes.ts';
-import type { ValidatorSnapshot } from './snapshot.ts';
+import type { NodeView } from '../problems/nodes.ts';
+import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 
 /** Validators that sign on a node with a lower priority than another of their nodes. */
 

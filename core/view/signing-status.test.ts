@@ -3,6 +3,7 @@ import { makeOutage, nowMs } from '../../test/support/console.ts';
 import { fencing, makeConfig, makeLease, systemdChain } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import type { HistoryEvent } from '../failover/history.ts';
+import type { DisplayHealth } from '../problems/health.ts';
 import type { Outage } from '../watch/outage.ts';
 import {
   countMissed,
@@ -12,7 +13,6 @@ import {
   findEnding,
   formatSigningStatus,
   signerUnknown,
-  type DisplayHealth,
   type HealthFacts,
 } from './signing-status.ts';
 

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
+import { getNodeName } from '../config/node-names.ts';
 import {
   findStateExits,
   type Ending,
@@ -8,16 +9,15 @@ import {
 } from '../failover/history.ts';
 import { parseEnding } from '../compat/legacy-text.ts';
 import { tryParseJson } from '../parse.ts';
+import type { DisplayHealth } from '../problems/health.ts';
 import type { Lease } from '../safety/lease.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
 import { measureSoFar } from '../watch/gap.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
-import type { VerdictState } from '../watch/verdict.ts';
 import { downtimeLabel, findDowntimeMs, formatDowntime } from './downtime.ts';
-import { describeInactive, type HealthSummary } from './duty-health.ts';
+import { describeInactive, type HealthSummary } from '../health/summary.ts';
 import { formatDuration } from '../format.ts';
-import { getNodeName } from './format.ts';
 
 /**
  * Describes whether a validator signs, and which node may. Every message about either takes its
@@ -64,12 +64,6 @@ export const describeSigner = (facts: SignerFacts): string => {
 
 export const formatWhoMaySign = (facts: SignerFacts): string =>
   `${signerLabel}: ${describeSigner(facts)}.`;
-
-/**
- * `unknown` is separate from every verdict: the validator was not probed, or the result could not
- * be read.
- */
-export type DisplayHealth = VerdictState | 'unknown';
 
 const healthLabels: Readonly<Record<Exclude<DisplayHealth, 'inactive'>, string>> = {
   healthy: 'signs',
@@ -131,9 +125,6 @@ export const formatSigningStatus = (facts: HealthFacts, nowMs: number): string =
   const health = outage ? [describeHealth(facts, outage.state), describeOutage(facts, nowMs)] : [];
   return [...health, formatWhoMaySign(facts)].filter((part) => part !== null).join(' ');
 };
-
-export const formatDeadline = (expiresAtMs: number, nowMs: number): string =>
-  `Answer by ${formatUtc(expiresAtMs)}, ${formatDuration(expiresAtMs - nowMs)} from now.`;
 
 const line = z.string().overwrite(toOneLine);
 const concluded = z.union([

@@ -1,21 +1,22 @@
 import { chainLabel } from '../config/config.ts';
 import { isPending } from '../approvals/decision.ts';
+import { getHealth } from '../problems/health.ts';
 import type { Phase } from '../safety/lease.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
-import type { Observation, VerdictState } from '../watch/verdict.ts';
-import { listCompanionFindings } from './companion-findings.ts';
-import { checkCouldMove } from './could-move.ts';
+import type { Observation } from '../watch/verdict.ts';
+import { listCompanionFindings } from '../problems/companion-findings.ts';
+import { checkCouldMove } from '../problems/could-move.ts';
 import { getMoveDowntimeMs } from './downtime.ts';
-import { listDutyFindings } from './duty-findings.ts';
-import { describeInactive, summarizeHealth } from './duty-health.ts';
-import { buildNodeViews } from './nodes.ts';
+import { listDutyFindings } from '../problems/duty-findings.ts';
+import { describeInactive, summarizeHealth } from '../health/summary.ts';
+import { buildNodeViews } from '../problems/nodes.ts';
 import {
   applyObstacles,
   listObstacleFindings,
   listObstacles,
   type ObstacleView,
-} from './obstacles.ts';
-import { describePendingRequest } from './pending-request.ts';
+} from '../problems/obstacles.ts';
+import { describePendingRequest } from '../problems/pending-request.ts';
 import { findAway, type Away } from './preferred.ts';
 import {
   type Evaluation,
@@ -23,8 +24,8 @@ import {
   type StatusFinding,
   listFindings,
   sortFindings,
-} from './findings.ts';
-import type { ValidatorSnapshot } from './snapshot.ts';
+} from '../problems/findings.ts';
+import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 import {
   describeHealth,
   describeOutage,
@@ -66,39 +67,6 @@ export interface ValidatorStatus extends Evaluation {
   readonly remarks: readonly StatusFinding[];
   readonly level: Level;
 }
-
-export const verdictDescriptions: Readonly<Record<VerdictState, string>> = {
-  healthy: 'Its signatures land on the chain.',
-  suspect: 'Some of the last checks saw no signature.',
-  failing: 'Its signatures do not land on the chain.',
-  halted: 'The chain has halted.',
-  unobservable: 'Too few vantages show whether it signs.',
-  inactive: 'It is not in the active set, and has no duties.',
-};
-
-const getHealth = ({
-  verdict,
-  readErrors,
-  watchAlive,
-  isProbeOverdue,
-  outage,
-}: ValidatorSnapshot): Pick<Evaluation, 'health' | 'healthWhy'> => {
-  const unknown = (healthWhy: string) => ({ health: 'unknown' as const, healthWhy });
-  if (readErrors.unreachable) return unknown('DynamoDB or Step Functions did not respond.');
-  if (watchAlive === null) return unknown('There is no record of the last watch round.');
-  if (!watchAlive) return unknown('The watch is not running.');
-  if (verdict === null || readErrors.malformed !== null) {
-    return unknown('One of its items in the table cannot be read.');
-  }
-  if (verdict === 'healthy') {
-    if (isProbeOverdue) return unknown('The watch is overloaded, and has not probed it in time.');
-    if (isProbeOverdue === null) return unknown("The record of the watch's load cannot be read.");
-  }
-  // The recorded outage is more stable than one round's verdict.
-  const isUnsure = verdict === 'unobservable' || verdict === 'suspect';
-  const health = isUnsure && outage?.state === 'failing' ? 'failing' : verdict;
-  return { health, healthWhy: verdictDescriptions[health] };
-};
 
 export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStatus => {
   const { validator, config, lease, open, running, atMs } = snapshot;

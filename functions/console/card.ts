@@ -1,5 +1,5 @@
 import { isCommandLine } from '../../core/approvals/request-lines.ts';
-import { type StatusFinding, runbookByConcern } from '../../core/view/findings.ts';
+import { type StatusFinding, runbookByConcern } from '../../core/problems/findings.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html, type Value } from './html.ts';
 import { type Mode, runbookLink } from './links.ts';

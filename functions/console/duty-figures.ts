@@ -1,6 +1,6 @@
 import type { GaugeName } from '../../core/health/reading.ts';
 import { formatUtc } from '../../core/safety/time.ts';
-import type { HealthSummary } from '../../core/view/duty-health.ts';
+import type { HealthSummary } from '../../core/health/summary.ts';
 import type { Fact } from '../../core/view/failover.ts';
 import { formatDuration } from '../../core/format.ts';
 

@@ -11,7 +11,7 @@ import {
   type HealthLevel,
   type HealthSummary,
   type ShadowFailoverSummary,
-} from '../../core/view/duty-health.ts';
+} from '../../core/health/summary.ts';
 import { formatCount, listDutyTotals, listFigures } from './duty-figures.ts';
 import { renderDutyLegend, renderDutyStrip } from './duty-strip.ts';
 import { html, type Html } from './html.ts';

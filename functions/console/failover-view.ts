@@ -10,7 +10,7 @@ import { tryParseJson } from '../../core/parse.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { findEnding } from '../../core/view/signing-status.ts';
-import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import { formatDuration } from '../../core/format.ts';
 import { findDowntimeMs, formatDowntime, getMoveDowntimeMs } from '../../core/view/downtime.ts';

@@ -1,6 +1,6 @@
 import { fleetHeadline } from '../../core/view/fleet.ts';
 import { buildMonitoredStatus, type MonitoredSnapshot } from '../../core/view/monitored-status.ts';
-import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import type { FleetView } from '../../core/view/failover.ts';
 

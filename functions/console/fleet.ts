@@ -6,7 +6,7 @@ import {
   buildCards,
   type Card,
 } from '../../core/view/fleet.ts';
-import { levels, type Level } from '../../core/view/findings.ts';
+import { levels, type Level } from '../../core/problems/findings.ts';
 import { signerLabel } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html } from './html.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
 import {
   makeFailoverEvents,
   makeFleet,

@@ -1,15 +1,15 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { addNodesCommand } from '../../core/config/monitored.ts';
+import { getNodeName } from '../../core/config/node-names.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { getHeight } from '../../core/safety/watermark.ts';
 import { buildMonitoredStatus, type MonitoredSnapshot } from '../../core/view/monitored-status.ts';
-import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
 import { replaceIdsWithNames } from '../../core/format.ts';
-import { getNodeName } from '../../core/view/format.ts';
 import type { Fact, SimulatedRequest, ValidatorView } from '../../core/view/failover.ts';
 import { simulateAssess, hypotheticalCause } from '../../core/failover/assess/predict.ts';
-import { toPredictionState } from '../../core/view/could-move.ts';
+import { toPredictionState } from '../../core/problems/could-move.ts';
 import { getChainFacts } from '../../chains/registries/chains.ts';
 
 /** Builds the data for one validator's page. */

@@ -1,7 +1,7 @@
 import { formatUtc } from '../../core/safety/time.ts';
 import { formatAttempt } from '../../core/view/attempt.ts';
-import { isDutyFinding } from '../../core/view/duty-findings.ts';
-import type { NodeView } from '../../core/view/nodes.ts';
+import { isDutyFinding } from '../../core/problems/duty-findings.ts';
+import type { NodeView } from '../../core/problems/nodes.ts';
 import { describeAway, returnCommand } from '../../core/view/preferred.ts';
 import { signerLabel } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';

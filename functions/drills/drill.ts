@@ -13,7 +13,7 @@ import {
   pollGuards,
   maxConcurrentValidators,
   type SurveyDeps,
-} from '../watch/survey-read.ts';
+} from '../survey/survey-read.ts';
 
 /**
  * How many candidate drills to try. A candidate is skipped if its execution name was used before.

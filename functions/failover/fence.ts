@@ -1,11 +1,11 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getNodeName } from '../../core/config/node-names.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { recordProof } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { lapseMs, type Timing } from '../../core/safety/timing.ts';
-import { getNodeName } from '../../core/view/format.ts';
 import { isSameReport } from '../../core/watch/holder-health.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../adapters/power/switch.ts';

@@ -3,8 +3,8 @@ import { getEndReason, type Attempt } from '../../core/failover/attempts.ts';
 import { isStartedInTerm } from '../../core/failover/execution-names.ts';
 import { findMember, isAffected, type Incident } from '../../core/failover/fencing/incident.ts';
 import type { Cause } from '../../core/failover/plan.ts';
-import { describeLoss, formatIncidentTitle } from '../../core/view/incident.ts';
-import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import { describeLoss, formatIncidentTitle } from '../../core/alerts/incident.ts';
+import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readIncident } from '../queries/incident.ts';
 

@@ -8,7 +8,7 @@ import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
-import { describePowerOff } from '../../core/view/incident.ts';
+import { describePowerOff } from '../../core/alerts/incident.ts';
 import { withPanelWarning } from '../../core/view/request.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readMachineRequest } from '../queries/incident.ts';

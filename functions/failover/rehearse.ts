@@ -7,7 +7,7 @@ import {
   findConfigProblem,
   isRehearsalDue,
   type Rehearsal,
-} from '../../core/obstacles/rehearsal.ts';
+} from '../../core/problems/obstacles/rehearsal.ts';
 import { nextTerm, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs } from '../../core/safety/time.ts';
 import type { rehearse as contract } from './contract.ts';

@@ -1,7 +1,7 @@
 import { explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { z } from 'zod';
+import { getNodeName } from '../../core/config/node-names.ts';
 import { isQuarantined } from '../../core/failover/fencing/quarantine.ts';
-import { getNodeName } from '../../core/view/format.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { type rejoin as contract, rejoinFunction } from './contract.ts';
 import type { Task } from '../middleware/handler.ts';

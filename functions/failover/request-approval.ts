@@ -18,16 +18,16 @@ import { getThrowawayApprovalId } from '../../core/self-test/approval.ts';
 import { isThrowaway } from '../../core/self-test/ids.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
 import { describeBatch } from '../../core/view/batch.ts';
-import { describePendingRequest } from '../../core/view/pending-request.ts';
+import { describePendingRequest } from '../../core/problems/pending-request.ts';
 import {
   describeAttestationRequest,
   describePlanRequest,
   describePowerCutRequest,
 } from '../../core/view/request.ts';
-import { getScope } from '../../core/view/scope.ts';
+import { getScope } from '../../core/alerts/scope.ts';
 import { outageStages } from '../../core/watch/outage.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
-import { describeLoss, formatIncidentTitle } from '../../core/view/incident.ts';
+import { describeLoss, formatIncidentTitle } from '../../core/alerts/incident.ts';
 import { findLostMachine } from '../queries/incident.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { requireConfig } from '../queries/validator.ts';

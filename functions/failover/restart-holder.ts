@@ -1,10 +1,10 @@
 import { explainCommand } from '../../adapters/aws/fencing/ssm-command.ts';
 import type { z } from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getNodeName } from '../../core/config/node-names.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { getNodeName } from '../../core/view/format.ts';
 import type { rejoin as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readReports, waitForNewReports } from '../queries/reports.ts';

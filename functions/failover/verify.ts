@@ -1,6 +1,7 @@
 import type { SignatureSearch } from '../../chains/interface/probe.ts';
 import { getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getNodeName } from '../../core/config/node-names.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
 import { blocksAttestations } from '../../core/failover/assess/check-source.ts';
 import { getVerifyLimitMs, longVerifyMs } from '../../core/failover/assess/unsettled.ts';
@@ -8,7 +9,6 @@ import { endWithPeriod } from '../../core/format.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, formatDuty } from '../../core/safety/watermark.ts';
-import { getNodeName } from '../../core/view/format.ts';
 import { readLoweringInput, readValidReport } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { verify as contract } from './contract.ts';

@@ -10,7 +10,7 @@ import { readDrainViews } from '../queries/drain-views.ts';
 import { listMonitored, readMonitoredSnapshots } from '../queries/monitored.ts';
 import { readSnapshot, readSnapshots, readWatchers } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { maxConcurrentValidators, type SurveyDeps } from '../watch/survey-read.ts';
+import { maxConcurrentValidators, type SurveyDeps } from '../survey/survey-read.ts';
 
 /**
  * Reads the data for a console page, for both the Lambda function and the drill's page. Read-only.

@@ -3,7 +3,7 @@ import { getDrainProgress } from '../../core/drain/progress.ts';
 import { listRunningDrains } from '../../core/drain/record.ts';
 import { buildDrainViews, toMachineFacts, type DrainView } from '../../core/view/drains.ts';
 import type { MonitoredSnapshot } from '../../core/view/monitored-status.ts';
-import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
 import { readDrainFacts, type DrainSources } from './drain.ts';
 import type { FleetFacts } from './snapshot.ts';
 

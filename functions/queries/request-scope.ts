@@ -1,7 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { getScope } from '../../core/view/scope.ts';
+import { getScope } from '../../core/alerts/scope.ts';
 import type { Sources } from './sources.ts';
 
 /** Sends the end of a request to the destinations that got the request, or else to all. */

@@ -11,9 +11,9 @@ import { evaluateSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import { runFastProbe } from './fast-probe.ts';
-import { PageResolver } from './resolve-pages.ts';
+import { PageResolver } from './incidents/resolve-pages.ts';
 import { Scheduler } from './scheduler.ts';
-import { trackIncidents } from './track-incidents.ts';
+import { trackIncidents } from './incidents/track-incidents.ts';
 import { watchValidator, type ProbeInTurn } from './watch-round.ts';
 import {
   loadWatchState,

@@ -7,7 +7,7 @@ import { amber, birch, makeReport, robin, v } from '../support/core.ts';
 import { never, type FakeWorld } from '../support/deps.ts';
 import { makeFleetDeps, makeHealthyWorld, remaining } from '../support/survey.ts';
 import { rehearse } from '../../functions/failover/rehearse.ts';
-import { survey } from '../../functions/watch/survey.ts';
+import { survey } from '../../functions/survey/survey.ts';
 
 /** The table of decays is in test/safety/sim/decay/. */
 

@@ -6,7 +6,7 @@ import type { ReportNotes } from '../../core/guard/report-age.ts';
 import { batchId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { buildDrainViews, toMachineFacts, type DrainView } from '../../core/view/drains.ts';
-import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
 import type { Gap } from '../../core/watch/gap.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 import {

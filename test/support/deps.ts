@@ -19,7 +19,7 @@ import { subscriptions } from './aws/sns.ts';
 import { FakeSlackClient } from './alerts/fake-slack-client.ts';
 import { respondToStop } from './power/ec2.ts';
 import { StoredWorld } from './stored-world.ts';
-import type { Principals } from '../../core/obstacles/approvers.ts';
+import type { Principals } from '../../core/problems/obstacles/approvers.ts';
 
 /** Every dependency of a handler: the real stores, and fakes of the other services. */
 export class FakeWorld extends StoredWorld {

@@ -3,7 +3,7 @@ import { createChains, RoundCache } from '../../chains/queries/index.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { emptyHealthRecord, type HealthRecord } from '../../core/health/record.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
-import { readHealth } from '../../functions/watch/read-health.ts';
+import { readHealth } from '../../functions/watch/duty-health/read-health.ts';
 
 interface Attempt {
   /** The vantages by name, in their configured order. */

@@ -2,7 +2,7 @@ import { relative } from 'node:path';
 import ts from 'typescript';
 import type { Plugin } from 'vitest/config';
 import { chainNotSeenPhrase } from '../../core/approvals/statement.ts';
-import { runbookByConcern } from '../../core/view/findings.ts';
+import { runbookByConcern } from '../../core/problems/findings.ts';
 
 /**
  * Rewords every message of the product as it is loaded, by writing common words in capitals.

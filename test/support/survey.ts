@@ -1,7 +1,7 @@
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
-import { survey } from '../../functions/watch/survey.ts';
+import { survey } from '../../functions/survey/survey.ts';
 import { robin, v } from './core.ts';
 import { never, FakeWorld } from './deps.ts';
 

@@ -3,9 +3,9 @@ import type { MonitoredConfig } from '../../core/config/config.ts';
 import { toMonitored } from '../../core/config/monitored.ts';
 import type { HealthReading } from '../../core/health/reading.ts';
 import { applyReading, emptyHealthRecord, type ProbeState } from '../../core/health/record.ts';
+import type { ValidatorHealth } from '../../core/health/summary.ts';
 import { applyVerdict } from '../../core/health/verdict-conditions.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import type { ValidatorHealth } from '../../core/view/health-alerts.ts';
 import { makeConfig } from './core.ts';
 
 /** Watched validators in various states, for the watcher's pages and metrics. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { SurveyNote } from '../../../core/fleet/survey-notes.ts';
+import type { SurveyNote } from '../../../core/problems/survey-notes.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { amber, run, v } from '../../../test/support/core.ts';
 import { get, ifAbsent, ifEqual, put, stored } from '../../../test/support/aws/dynamo-requests.ts';

@@ -5,9 +5,9 @@ import {
   getNoteShard,
   shardSummary,
   type ShardSummary,
-  type SurveyNote,
-} from '../../../core/fleet/survey-notes.ts';
-import { rehearsal, type Rehearsal } from '../../../core/obstacles/rehearsal.ts';
+} from '../../../core/fleet/survey-shards.ts';
+import type { SurveyNote } from '../../../core/problems/survey-notes.ts';
+import { rehearsal, type Rehearsal } from '../../../core/problems/obstacles/rehearsal.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import {
   toReportRef,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { surveyNote, type SurveyNote } from '../../../core/fleet/survey-notes.ts';
-import { trackedObstacle } from '../../../core/obstacles/obstacle.ts';
+import { surveyNote, type SurveyNote } from '../../../core/problems/survey-notes.ts';
+import { trackedObstacle } from '../../../core/problems/obstacles/obstacle.ts';
 
 /**
  * One item of the survey's notes. It is written every minute and billed by its size, so an obstacle

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
-import { HealthMonitor } from '../../../functions/watch/health-monitor.ts';
+import { HealthMonitor } from '../../../functions/watch/duty-health/health-monitor.ts';
 import { emptyProbeHistory, probeAndEvaluate } from '../../../functions/watch/probe-history.ts';
 import { makeConfig } from '../../../test/support/core.ts';
 import { HealthReader } from '../../../test/support/health-reader.ts';

@@ -4,7 +4,8 @@ import {
   type ValidatorConfig,
 } from '../../../core/config/config.ts';
 import { getPowerConfig, isProviderPower } from '../../../core/config/power.ts';
-import { getNoteShard, type SurveyNote } from '../../../core/fleet/survey-notes.ts';
+import { getNoteShard } from '../../../core/fleet/survey-shards.ts';
+import type { SurveyNote } from '../../../core/problems/survey-notes.ts';
 import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../../core/guard/pace.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { coefficients } from './coefficients.ts';

@@ -1,7 +1,10 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { maxSurveyShards } from '../../../core/fleet/survey-shards.ts';
-import { clientCheckIntervalMs, inspectionIntervalMs } from '../../../core/obstacles/obstacle.ts';
-import { rehearsalIntervalMs } from '../../../core/obstacles/rehearsal.ts';
+import {
+  clientCheckIntervalMs,
+  inspectionIntervalMs,
+} from '../../../core/problems/obstacles/obstacle.ts';
+import { rehearsalIntervalMs } from '../../../core/problems/obstacles/rehearsal.ts';
 import type { Resolved } from '../../../local/template/index.ts';
 import { countConfigUnits } from './minute.ts';
 import { countScheduledCalls, minutesPerMonth, toMonthlyMillions } from './overhead.ts';

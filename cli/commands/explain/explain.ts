@@ -1,7 +1,7 @@
+import type { Named } from '../../../core/config/node-names.ts';
 import { buildSteps, listStepAttempts } from '../../../core/view/steps.ts';
 import { findDowntimeMs } from '../../../core/view/downtime.ts';
 import type { StepView } from '../../../core/view/failover.ts';
-import type { Named } from '../../../core/view/format.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { Attempt } from '../../../core/failover/attempts.ts';
 import { parseValidatorFromExecution } from '../../../core/failover/execution-names.ts';

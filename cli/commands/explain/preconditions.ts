@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { getNodeName, type Named } from '../../../core/view/format.ts';
+import { getNodeName, type Named } from '../../../core/config/node-names.ts';
 import { findStateExits, type WorkflowEvent } from '../../../core/failover/history.ts';
 import {
   precondition,

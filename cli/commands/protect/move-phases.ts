@@ -6,7 +6,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import {
   describePendingRequest,
   formatPendingRequest,
-} from '../../../core/view/pending-request.ts';
+} from '../../../core/problems/pending-request.ts';
 import type { Context } from '../../operations/context.ts';
 import { failover, followExecution, toMoveResult } from '../../operations/move/failover.ts';
 import { mayAnswerAlone } from '../../operations/move/offer-answer.ts';

@@ -5,7 +5,7 @@ import { formatUtc } from '../../../core/safety/time.ts';
 import { formatDowntime } from '../../../core/view/downtime.ts';
 import { describeAge, predatesOutage } from '../../../core/view/duty-age.ts';
 import { formatChecks } from '../../../core/view/duty-checks.ts';
-import { describeShadowFailover, type HealthSummary } from '../../../core/view/duty-health.ts';
+import { describeShadowFailover, type HealthSummary } from '../../../core/health/summary.ts';
 import {
   type Card,
   buildCards,
@@ -13,12 +13,12 @@ import {
   needsAttention,
   worstFirst,
 } from '../../../core/view/fleet.ts';
-import { runbookByConcern } from '../../../core/view/findings.ts';
+import { runbookByConcern } from '../../../core/problems/findings.ts';
 import type { MonitoredSnapshot } from '../../../core/view/monitored-status.ts';
-import type { NodeView } from '../../../core/view/nodes.ts';
-import { formatPendingRequest } from '../../../core/view/pending-request.ts';
+import type { NodeView } from '../../../core/problems/nodes.ts';
+import { formatPendingRequest } from '../../../core/problems/pending-request.ts';
 import { describeAway, returnCommand, summarizeAway } from '../../../core/view/preferred.ts';
-import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../../core/problems/snapshot.ts';
 import type { ValidatorStatus } from '../../../core/view/status.ts';
 import { formatList, formatNext } from '../../../core/format.ts';
 import { toOneLine } from '../../../core/safety/text.ts';

@@ -5,9 +5,9 @@ import { getUpcomingMove } from '../../../core/failover/requests/planned-move.ts
 import { describeFences } from '../../../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { runbookByConcern } from '../../../core/view/findings.ts';
+import { runbookByConcern } from '../../../core/problems/findings.ts';
 import { buildMonitoredStatus } from '../../../core/view/monitored-status.ts';
-import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../../core/problems/snapshot.ts';
 import { downSince, countMissed } from '../../../core/view/signing-status.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../../core/view/status.ts';
 import { readDrainViews } from '../../../functions/queries/drain-views.ts';

@@ -7,7 +7,7 @@ import type { Notice } from '../../../core/approvals/notice.ts';
 import { findNetwork } from '../../../core/config/networks.ts';
 import { resolveFromEnv } from '../../../core/config/secret-reference.ts';
 import { epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
-import { HealthMonitor } from '../../../functions/watch/health-monitor.ts';
+import { HealthMonitor } from '../../../functions/watch/duty-health/health-monitor.ts';
 import { Receivers } from '../../../test/support/alerts/relay.ts';
 import { makeConfig, v } from '../../../test/support/core.ts';
 import { never } from '../../../test/support/deps.ts';

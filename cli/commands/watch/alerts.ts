@@ -7,7 +7,7 @@ import { readTextFile } from '../../../adapters/os/text-file.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { formatList } from '../../../core/format.ts';
 import type { Clock } from '../../../core/safety/time.ts';
-import { getScope } from '../../../core/view/scope.ts';
+import { getScope } from '../../../core/alerts/scope.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { readYaml } from '../../io/yaml.ts';

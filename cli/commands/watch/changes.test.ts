@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { applyVerdict } from '../../../core/health/verdict-conditions.ts';
-import { summarizeHealth } from '../../../core/view/duty-health.ts';
-import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
+import { summarizeHealth, type ValidatorHealth } from '../../../core/health/summary.ts';
 import { makeWatched, watchedAtMs, watchedStates } from '../../../test/support/watched.ts';
 import { ChangeLog } from './changes.ts';
 import { watchJson, type WatchEvent } from './json.ts';

@@ -5,7 +5,7 @@ import {
   describeShadowFailover,
   listBlindChecks,
   type HealthSummary,
-} from '../../../core/view/duty-health.ts';
+} from '../../../core/health/summary.ts';
 import { formatDuration } from '../../../core/format.ts';
 import type { ChangeEvent, WatchEvent } from './json.ts';
 

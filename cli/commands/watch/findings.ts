@@ -7,8 +7,8 @@ import {
   type ConditionSummary,
   type HealthLevel,
   type HealthSummary,
-} from '../../../core/view/duty-health.ts';
-import { describePause } from '../../../core/view/pause.ts';
+} from '../../../core/health/summary.ts';
+import { describePause } from '../../../core/problems/pause.ts';
 import type { Color } from '../../io/style.ts';
 import { listVantages } from './changes.ts';
 import type { PausesByValidator } from './pauses.ts';

@@ -4,7 +4,7 @@ import {
   healthLevels,
   type ConditionSummary,
   type HealthSummary,
-} from '../../../core/view/duty-health.ts';
+} from '../../../core/health/summary.ts';
 import type { FleetFilter } from '../../../core/view/failover.ts';
 import { minGroupSize } from '../../../core/view/fleet.ts';
 import { pluralize } from '../../../core/format.ts';

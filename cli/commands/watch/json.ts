@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { conditionTypes } from '../../../core/config/health.ts';
-import type { HealthSummary } from '../../../core/view/duty-health.ts';
+import type { HealthSummary } from '../../../core/health/summary.ts';
 import { healthSummaryJson } from '../../operations/duty-health-json.ts';
 import { count, ms, text, validator } from '../../io/json-fields.ts';
 

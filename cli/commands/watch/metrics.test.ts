@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { gaugeDescriptions } from '../../../core/health/reading.ts';
-import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
+import type { ValidatorHealth } from '../../../core/health/summary.ts';
 import {
   makeWatched,
   makeWatchView,

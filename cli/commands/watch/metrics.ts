@@ -11,7 +11,7 @@ import {
   toStateSeries,
   type Metric,
 } from '../../../core/prometheus.ts';
-import { healthLevels, type HealthSummary } from '../../../core/view/duty-health.ts';
+import { healthLevels, type HealthSummary } from '../../../core/health/summary.ts';
 import { allVerdictStates } from '../../../core/watch/verdict.ts';
 import { isHeldBy } from './pauses.ts';
 import { isProbeOutdated, summarizeCurrent, type WatchedSummary, type WatchView } from './view.ts';

@@ -3,9 +3,12 @@ import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { hasDutyHealth } from '../../../core/health/checks.ts';
 import { dutySymbols, isActive, isFiring, type HealthRecord } from '../../../core/health/record.ts';
 import { durationMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
-import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
+import {
+  summarizeHealth,
+  type HealthSummary,
+  type ValidatorHealth,
+} from '../../../core/health/summary.ts';
 import { formatDuration } from '../../../core/format.ts';
-import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { evaluateSample } from '../../../core/watch/verdict.ts';
 import { Watcher } from './watcher.ts';
 

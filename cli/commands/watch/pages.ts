@@ -4,10 +4,10 @@ import {
   listBlindChecks,
   type HealthLevel,
   type HealthSummary,
-} from '../../../core/view/duty-health.ts';
+} from '../../../core/health/summary.ts';
 import type { FleetFilter } from '../../../core/view/failover.ts';
-import type { Level } from '../../../core/view/findings.ts';
-import { describePause } from '../../../core/view/pause.ts';
+import type { Level } from '../../../core/problems/findings.ts';
+import { describePause } from '../../../core/problems/pause.ts';
 import { renderDutyHealth } from '../../../functions/console/duty-health.ts';
 import type { Page } from '../../../functions/console/frame.ts';
 import { html, type Html } from '../../../functions/console/html.ts';

@@ -3,9 +3,8 @@ import { getActivePause, type Pause } from '../../../core/failover/limits/pause.
 import { isHeldByPause } from '../../../core/health/stored.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Clock } from '../../../core/safety/time.ts';
-import type { HealthSummary } from '../../../core/view/duty-health.ts';
-import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
-import { describePause } from '../../../core/view/pause.ts';
+import type { HealthSummary, ValidatorHealth } from '../../../core/health/summary.ts';
+import { describePause } from '../../../core/problems/pause.ts';
 import type { WatchEvent } from './json.ts';
 
 export type PausesByValidator = ReadonlyMap<ValidatorId, Pause>;

@@ -3,8 +3,8 @@ import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { endWithPeriod, formatList } from '../../../core/format.ts';
 import type { HealthRecord } from '../../../core/health/record.ts';
+import type { ValidatorHealth } from '../../../core/health/summary.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 
 /** What a reload changes, and what it keeps. */
 

@@ -1,7 +1,7 @@
 import { dutySymbols } from '../../../core/health/record.ts';
 import { toPrintableJson } from '../../../core/safety/text.ts';
 import type { Clock } from '../../../core/safety/time.ts';
-import type { HealthSummary } from '../../../core/view/duty-health.ts';
+import type { HealthSummary } from '../../../core/health/summary.ts';
 import type { WatchEvent } from './json.ts';
 import { formatEvent } from './changes.ts';
 import { getTerminalSize, Screen, type Frame } from './screen.ts';

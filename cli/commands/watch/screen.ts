@@ -1,5 +1,5 @@
 import { formatUtc, type Clock } from '../../../core/safety/time.ts';
-import type { HealthSummary } from '../../../core/view/duty-health.ts';
+import type { HealthSummary } from '../../../core/health/summary.ts';
 import type { WatchEvent } from './json.ts';
 import { clip, paint, wrap, type Style } from '../../io/style.ts';
 import type { PausesByValidator } from './pauses.ts';

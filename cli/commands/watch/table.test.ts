@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../../core/safety/ids.ts';
-import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
+import { summarizeHealth, type HealthSummary } from '../../../core/health/summary.ts';
 import { formatTable } from './reporter.ts';
 import { renderFrame } from './screen.ts';
 import { detectStyle, measure, plainStyle } from '../../io/style.ts';

@@ -1,9 +1,5 @@
 import { dutySymbols } from '../../../core/health/record.ts';
-import {
-  compareByLevel,
-  healthLevels,
-  type HealthSummary,
-} from '../../../core/view/duty-health.ts';
+import { compareByLevel, healthLevels, type HealthSummary } from '../../../core/health/summary.ts';
 import { pluralize } from '../../../core/format.ts';
 import { describeAge } from '../../../core/view/duty-age.ts';
 import { levelColors, listFindings, listOtherChecks, type AlertBlock } from './findings.ts';

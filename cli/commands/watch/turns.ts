@@ -1,7 +1,7 @@
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { getShardKey } from '../../../core/watch/shard.ts';
-import type { RoundScheduler } from '../../../functions/watch/health-monitor.ts';
+import type { RoundScheduler } from '../../../functions/watch/duty-health/health-monitor.ts';
 
 /** The longest wait for a turn, so that one validator's slow request cannot hold up the others. */
 const getMaxWaitMs = ({ timing }: MonitoredConfig): number => Math.min(1_000, timing.probeMs / 4);

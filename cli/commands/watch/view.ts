@@ -1,6 +1,9 @@
 import type { Pause } from '../../../core/failover/limits/pause.ts';
-import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
-import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
+import {
+  summarizeHealth,
+  type HealthSummary,
+  type ValidatorHealth,
+} from '../../../core/health/summary.ts';
 import type { PausesByValidator } from './pauses.ts';
 
 /** What the watcher's HTTP server shows, and when that is too old to be trusted. */

@@ -3,11 +3,17 @@ import { RoundCache, type Chains } from '../../../chains/queries/index.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { ConditionType } from '../../../core/config/health.ts';
 import { emptyHealthRecord, type HealthRecord } from '../../../core/health/record.ts';
+import type { ValidatorHealth } from '../../../core/health/summary.ts';
 import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
-import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { getShardKey } from '../../../core/watch/shard.ts';
-import { checkMissStreaks, hasEarlyWarning } from '../../../functions/watch/early-warning.ts';
-import { HealthMonitor, type HealthMonitorDeps } from '../../../functions/watch/health-monitor.ts';
+import {
+  checkMissStreaks,
+  hasEarlyWarning,
+} from '../../../functions/watch/duty-health/early-warning.ts';
+import {
+  HealthMonitor,
+  type HealthMonitorDeps,
+} from '../../../functions/watch/duty-health/health-monitor.ts';
 import { createTurnScheduler } from './turns.ts';
 import type { WatchView } from './view.ts';
 

@@ -1,6 +1,6 @@
-import type { ObstacleCode } from '../../../core/obstacles/obstacle.ts';
+import type { ObstacleCode } from '../../../core/problems/obstacles/obstacle.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { listObstacles } from '../../../core/view/obstacles.ts';
+import { listObstacles } from '../../../core/problems/obstacles.ts';
 import type { Context } from '../context.ts';
 import { diagnose, type Finding } from './finding.ts';
 import { observe } from './read.ts';

@@ -23,7 +23,7 @@ import { endWithPeriod, formatNext, pluralize } from '../../../core/format.ts';
 import {
   describePendingRequest,
   formatPendingRequest,
-} from '../../../core/view/pending-request.ts';
+} from '../../../core/problems/pending-request.ts';
 import { readDrainFacts } from '../../../functions/queries/drain.ts';
 import { maxWatchShards, readWatchers } from '../../../functions/queries/snapshot.ts';
 import { findOpenQuestion } from '../move/failover.ts';

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
-import { listAbsentNodes, type AbsentNode } from '../../../core/view/rejoin.ts';
+import { listAbsentNodes, type AbsentNode } from '../../../core/problems/rejoin.ts';
 import { formatDuration, formatList, formatNext } from '../../../core/format.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';

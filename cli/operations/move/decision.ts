@@ -1,7 +1,7 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { pluralize } from '../../../core/format.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { acceptAttestations } from '../../../core/view/way-out.ts';
+import { acceptAttestations } from '../../../core/problems/way-out.ts';
 import { BatonError } from '../../../core/errors.ts';
 import {
   attestedFacts,

@@ -22,7 +22,7 @@ import { durationMs, type EpochMs } from '../../../core/safety/time.ts';
 import {
   describePendingRequest,
   formatPendingRequest,
-} from '../../../core/view/pending-request.ts';
+} from '../../../core/problems/pending-request.ts';
 import { formatEnding, findEnding } from '../../../core/view/signing-status.ts';
 import { endWithPeriod } from '../../../core/format.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';

@@ -3,7 +3,7 @@ import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { hasNodes } from '../../../core/config/config.ts';
 import { getActivePause, parseDuration, type Pause } from '../../../core/failover/limits/pause.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { formatPauseEnd } from '../../../core/view/pause.ts';
+import { formatPauseEnd } from '../../../core/problems/pause.ts';
 import { formatList } from '../../../core/format.ts';
 import { requireAnyConfig } from '../../../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from '../context.ts';

@@ -1,7 +1,7 @@
 import type { Pause } from '../../../core/failover/limits/pause.ts';
 import { formatList, pluralize } from '../../../core/format.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { describePause, formatPauseEnd } from '../../../core/view/pause.ts';
+import { describePause, formatPauseEnd } from '../../../core/problems/pause.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { pauseJson, resumeJson } from './json.ts';
 

@@ -54,7 +54,7 @@ const addedSchedules = (shards: 2 | 4 | 8 | 16): Record<`SurveySchedule${number}
 export const survey = {
   ...lambda('Survey', {
     condition: 'Home',
-    entry: 'watch/survey.ts',
+    entry: 'survey/survey.ts',
     description:
       'Looks once a minute at leases, guards and what waits. Pages about each problem once.',
     // Reading a full shard, and then three more polls that are 12 s apart.

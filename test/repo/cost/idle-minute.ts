@@ -34,7 +34,7 @@ import { keepEssential } from '../../../functions/middleware/essential-metrics.t
 import { suppressZeros, type MetricsRecorder } from '../../../functions/middleware/metrics.ts';
 import { readPage } from '../../../functions/operators/console-read.ts';
 import { rejoinSweep } from '../../../functions/failover/rejoin-sweep.ts';
-import { survey } from '../../../functions/watch/survey.ts';
+import { survey } from '../../../functions/survey/survey.ts';
 import { watch } from '../../../functions/watch/watch.ts';
 import {
   buildSampleFenceTest,

@@ -30,6 +30,7 @@ import type { StackFacts, ValidatorFacts } from '../../../cli/operations/stack/s
 import { checkWatchers } from '../../../cli/operations/checks/check-watchers.ts';
 import { exitCodes } from '../../../cli/io/exit-codes.ts';
 import { noProofPrefix } from '../../../core/compat/legacy-text.ts';
+import { getNoteShard } from '../../../core/fleet/survey-shards.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
@@ -41,7 +42,6 @@ import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.
 import { checkFailover } from '../../../cli/operations/checks/check-failover.ts';
 import { checkObstacles } from '../../../cli/operations/checks/check-obstacles.ts';
 import { itemKeys } from '../../../adapters/aws/stores/items.ts';
-import { getNoteShard } from '../../../core/fleet/survey-notes.ts';
 
 /** docs/reference/doctor.md explains exactly the checks that exist. */
 

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { validatorsFile } from '../../../chains/registries/chains.ts';
-import { runbookByConcern } from '../../../core/view/findings.ts';
+import { runbookByConcern } from '../../../core/problems/findings.ts';
 import { metricTable } from '../../../functions/middleware/metrics.ts';
 import { guardConfig } from '../../../guard/config/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';

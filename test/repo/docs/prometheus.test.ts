@@ -4,7 +4,7 @@ import { validatorMetrics, watcherMetrics } from '../../../cli/commands/watch/me
 import { conditionTypes, type ConditionType } from '../../../core/config/health.ts';
 import { applyConditions } from '../../../core/health/record.ts';
 import { buildInfo } from '../../../core/prometheus.ts';
-import { planAlerts } from '../../../core/view/health-alerts.ts';
+import { planAlerts } from '../../../core/alerts/health-alerts.ts';
 import { guardMetrics } from '../../../guard/reporting/metrics.ts';
 import { makeWatched, watchedAtMs } from '../../support/watched.ts';
 import {

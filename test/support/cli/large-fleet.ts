@@ -1,7 +1,7 @@
 import type { Item } from '../../../adapters/aws/stores/batch.ts';
 import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
-import { getNoteShard } from '../../../core/fleet/survey-notes.ts';
+import { getNoteShard } from '../../../core/fleet/survey-shards.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { makeOutage } from '../console.ts';
 import { amber, birch, makeConfig, makeLease, makeApproval, makeReport } from '../core.ts';

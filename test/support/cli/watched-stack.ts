@@ -10,7 +10,7 @@ import { hasNodes, type MonitoredConfig } from '../../../core/config/config.ts';
 import { resolveFromEnv } from '../../../core/config/secret-reference.ts';
 import { durationMs, epochMs, type Clock } from '../../../core/safety/time.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
-import { survey } from '../../../functions/watch/survey.ts';
+import { survey } from '../../../functions/survey/survey.ts';
 import { watch } from '../../../functions/watch/watch.ts';
 import { keysIn, type Call, type Input } from '../../safety/sim/cloud/clients.ts';
 import { Table as SimulatedTable } from '../../safety/sim/cloud/table.ts';

@@ -6,7 +6,7 @@ import { buildFailoverView } from '../../../functions/console/failover-view.ts';
 import { buildFleetView } from '../../../functions/console/fleet-view.ts';
 import { renderDocument, styleSheet, type PageView } from '../../../functions/console/page.ts';
 import { buildValidatorView } from '../../../functions/console/validator-view.ts';
-import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
+import type { ValidatorSnapshot } from '../../../core/problems/snapshot.ts';
 import { parsePageRequest } from '../../../cli/operations/sandbox/web/server.ts';
 import { headers } from '../../../cli/io/page-server.ts';
 import { makeDrainViews, makeFailoverEvents, nowMs } from '../../support/console.ts';

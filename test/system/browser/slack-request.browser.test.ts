@@ -7,7 +7,7 @@ import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { buildSlackMessage } from '../../../core/slack/message.ts';
 import { describeBatch } from '../../../core/view/batch.ts';
-import { describePowerOff } from '../../../core/view/incident.ts';
+import { describePowerOff } from '../../../core/alerts/incident.ts';
 import {
   describeAttestationRequest,
   describePlanRequest,

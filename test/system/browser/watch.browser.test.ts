@@ -2,8 +2,8 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { startServer, type WatchServer } from '../../../cli/commands/watch/server.ts';
+import type { ValidatorHealth } from '../../../core/health/summary.ts';
 import { epochMs } from '../../../core/safety/time.ts';
-import type { ValidatorHealth } from '../../../core/view/health-alerts.ts';
 import { freePort } from '../../../local/loopback.ts';
 import {
   makeEveryState,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HttpRequest } from '../../../chains/shared/rpc/http.ts';
-import { listBlindChecks } from '../../../core/view/duty-health.ts';
+import { listBlindChecks } from '../../../core/health/summary.ts';
 import { readRecording, watchRecorded } from './replay.ts';
 
 /**

@@ -5,7 +5,7 @@ import { createChains } from '../../../chains/queries/index.ts';
 import { monitors } from '../../../chains/registries/monitors.ts';
 import type { ProbeResult } from '../../../chains/interface/probe.ts';
 import { createEndpoint } from '../../../chains/shared/rpc/round-cache.ts';
-import { summarizeHealth, type HealthSummary } from '../../../core/view/duty-health.ts';
+import { summarizeHealth, type HealthSummary } from '../../../core/health/summary.ts';
 import { makeConfig } from '../../support/core.ts';
 import { readThrough } from '../../support/health-attempt.ts';
 

@@ -6,9 +6,12 @@ import type { MonitoredConfig } from '../../../core/config/config.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { healthRecord, type HealthRecord } from '../../../core/health/record.ts';
 import { dayMs, epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
-import { checkMissStreaks, hasEarlyWarning } from '../../../functions/watch/early-warning.ts';
-import type { PlannedAlert } from '../../../core/view/health-alerts.ts';
-import { HealthMonitor } from '../../../functions/watch/health-monitor.ts';
+import {
+  checkMissStreaks,
+  hasEarlyWarning,
+} from '../../../functions/watch/duty-health/early-warning.ts';
+import type { PlannedAlert } from '../../../core/alerts/health-alerts.ts';
+import { HealthMonitor } from '../../../functions/watch/duty-health/health-monitor.ts';
 import { Sfc32 } from '../../support/sfc32.ts';
 import { createFlakyVantage } from './flaky-vantage.ts';
 import { dayStartMs, type ScriptedFault, type SimulatedNetwork } from './network.ts';

@@ -8,7 +8,7 @@ import {
   getKnownStatus,
   type HealthRecord,
 } from '../../../core/health/record.ts';
-import { summarizeHealth } from '../../../core/view/duty-health.ts';
+import { summarizeHealth } from '../../../core/health/summary.ts';
 import { makeConfig } from '../../support/core.ts';
 import { readThrough } from '../../support/health-attempt.ts';
 import { dayStartMs, type ScriptedFault, type SimulatedNetwork } from './network.ts';

@@ -41,7 +41,7 @@ import { fenceTest } from '../../../../functions/drills/fence-test.ts';
 import { drill } from '../../../../functions/drills/drill.ts';
 import { prune } from '../../../../functions/prune/prune.ts';
 import { startOnAlarm } from '../../../../functions/watch/start-on-alarm.ts';
-import { survey } from '../../../../functions/watch/survey.ts';
+import { survey } from '../../../../functions/survey/survey.ts';
 import { takeTerm } from '../../../../functions/failover/take-term.ts';
 import { verify } from '../../../../functions/failover/verify.ts';
 import { watch } from '../../../../functions/watch/watch.ts';

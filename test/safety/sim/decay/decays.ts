@@ -1,7 +1,7 @@
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import type { ClientInfo } from '../../../../core/guard/client.ts';
-import type { ObstacleCode } from '../../../../core/obstacles/obstacle.ts';
+import type { ObstacleCode } from '../../../../core/problems/obstacles/obstacle.ts';
 import { dayMs } from '../../../../core/safety/time.ts';
 import { clearBreaker, suspectAfter } from '../breaker.ts';
 import { connected } from '../cloud/network.ts';

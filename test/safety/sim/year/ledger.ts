@@ -1,4 +1,4 @@
-import type { ObstacleCode } from '../../../../core/obstacles/obstacle.ts';
+import type { ObstacleCode } from '../../../../core/problems/obstacles/obstacle.ts';
 import { decays, findNotices, type Decay, type Repair } from '../decay/decays.ts';
 import type { World } from '../world.ts';
 

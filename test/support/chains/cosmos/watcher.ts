@@ -10,7 +10,7 @@ import {
   type HealthRecord,
 } from '../../../../core/health/record.ts';
 import { epochMs, monotonicMs } from '../../../../core/safety/time.ts';
-import { HealthMonitor } from '../../../../functions/watch/health-monitor.ts';
+import { HealthMonitor } from '../../../../functions/watch/duty-health/health-monitor.ts';
 import { createCosmosChain, type CosmosChain, type CosmosChainOptions } from './chain.ts';
 import { startMs } from './queries.ts';
 

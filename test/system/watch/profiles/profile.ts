@@ -1,6 +1,6 @@
 import type { ChainConfig } from '../../../../core/config/config.ts';
 import type { ConditionType } from '../../../../core/config/health.ts';
-import type { HealthSummary } from '../../../../core/view/duty-health.ts';
+import type { HealthSummary } from '../../../../core/health/summary.ts';
 import type { SimulatedNetwork } from '../network.ts';
 
 /** How one network or client behaves, and what the watch must report there. */

@@ -1,0 +1,316 @@
+import { describe, expect, test } from 'vitest';
+import {
+  makeOutage,
+  makeSnapshot,
+  nowMs,
+  states,
+  type SnapshotOverrides,
+} from '../../test/support/console.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  fencing,
+  makeConfig,
+  makeLease,
+  makeReport,
+  robin,
+  run,
+  t,
+  withCedar,
+  withOneNode,
+} from '../../test/support/core.ts';
+import { wording } from '../../test/support/message-matchers.ts';
+import type { Attempt } from '../failover/attempts.ts';
+import { appendProtocols } from '../guard/builds.ts';
+import { endClaim } from '../safety/lease.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { listFindings, type Concern, type StatusFinding } from './findings.ts';
+import { buildValidatorStatus } from '../view/status.ts';
+
+const list = (change: SnapshotOverrides): StatusFinding[] => {
+  const snapshot = makeSnapshot(change);
+  return listFindings(snapshot, buildValidatorStatus(snapshot));
+};
+const finding = (
+  level: StatusFinding['level'],
+  concern: Concern,
+  text: string,
+  command: string | null,
+): StatusFinding => ({ level, concern, text, command });
+const reporting = (holder: Partial<NodeReport>, standby: Partial<NodeReport> = {}) => ({
+  reports: {
+    [amber]: makeReport(holder),
+    [birch]: makeReport({ node: birch, signing: false, ...standby }),
+    [cedar]: makeReport({ node: cedar, signing: false }),
+  },
+});
+const started: Attempt = {
+  execution: run('one'),
+  startedMs: nowMs - 100_000,
+  askedBy: 'watch',
+  reason: 'Down.',
+};
+const ended = (name: string, end: Partial<NonNullable<Attempt['end']>> = {}): Attempt => ({
+  ...started,
+  end: { name, what: 'No.', next: '', atMs: nowMs - 10_000, answeredBy: [], downMs: 1, ...end },
+});
+const pause = { by: robin, reason: 'Upgrade', atMs: 0 };
+const frozen = { open: [], last: 1, sentence: 'Frozen.' };
+const released = {
+  lease: makeLease({ phase: 'RELEASED', claim: run('one') }),
+  claimRunning: false,
+};
+const threeNodes = { config: makeConfig(withCedar) };
+const doctor = 'baton doctor hub-1';
+const failover = 'baton failover hub-1';
+const explain = 'baton explain one';
+
+test.each<[StatusFinding, SnapshotOverrides]>([
+  [
+    finding('act', 'unreadable', wording('bad lease'), doctor),
+    { readErrors: { malformed: 'bad lease', unreachable: false } },
+  ],
+  [
+    finding('act', 'in a restored table', wording(), 'baton adopt-table validators.yaml'),
+    { restored: true, silent: [birch] },
+  ],
+  [
+    finding('look', 'in an unknown state', wording(), doctor),
+    { readErrors: { malformed: null, unreachable: true }, silent: [birch] },
+  ],
+  [
+    finding('look', 'failing over', wording(), explain),
+    { running: [run('one')], silent: [amber], quarantined: [birch] },
+  ],
+  [
+    finding('note', 'failing over', wording(), 'baton explain hub-1.t1.drain-0123456789ab'),
+    { running: [run('hub-1.t1.drain-0123456789ab')] },
+  ],
+  [
+    finding('look', 'reporting two open gates', wording('amber', 'birch'), doctor),
+    reporting({}, { signing: true }),
+  ],
+  [finding('note', 'paused', wording('robin'), 'baton resume hub-1'), { pause, silent: [birch] }],
+  [
+    finding('note', 'paused', wording('2026-11-28 04:13:33', 'robin'), 'baton resume hub-1'),
+    { pause: { ...pause, untilMs: nowMs + 60_000 } },
+  ],
+  [finding('look', 'barred from failing over', 'Frozen.', 'baton breaker'), { frozen }],
+  [
+    finding('note', 'recovered', 'At 2026-11-28 03:12:34 UTC: No.', null),
+    { attempts: [ended('Withdrawn', { atMs: nowMs - 3_599_000 })] },
+  ],
+  [
+    finding('look', 'short of a standby', wording('birch'), 'baton readmit hub-1 birch'),
+    { quarantined: [amber, birch] },
+  ],
+  [
+    finding(
+      'act',
+      'in distress',
+      wording('amber', 'Disk full'),
+      'sudo journalctl -u baton-guard@hub-1.service -n 50',
+    ),
+    reporting({ distress: 'Disk full' }),
+  ],
+  [
+    finding('look', 'short of a standby', wording('birch', 'Disk full'), doctor),
+    reporting({}, { distress: 'Disk full' }),
+  ],
+  [
+    finding(
+      'act',
+      'in distress',
+      expect.stringContaining('birch') as string,
+      expect.stringContaining('--hand-over') as string,
+    ),
+    reporting({}, { distress: 'OwnKey: it has one.' }),
+  ],
+  [
+    finding('look', 'short of a standby', wording('birch', 'Disk full'), doctor),
+    { ...threeNodes, ...reporting({}, { distress: 'Disk full' }) },
+  ],
+  [
+    finding('look', 'short of a standby', wording('birch', '/etc/baton/hub-1.json'), doctor),
+    reporting({}, { build: appendProtocols('b1', 'Oxxx') }),
+  ],
+  [
+    finding('look', 'unarmed', wording('amber'), 'baton node add --all --validator hub-1'),
+    reporting({ armedTerm: t(2) }),
+  ],
+  [
+    finding(
+      'act',
+      'in distress',
+      expect.stringContaining('amber') as string,
+      expect.stringContaining('--hand-over') as string,
+    ),
+    reporting({ distress: 'OwnKey: it has one.' }),
+  ],
+])('has exactly one finding: $concern (case %#)', (expected, change) => {
+  expect(list(change)).toEqual([expected]);
+});
+
+test('a pending request is shown with its deadline', () => {
+  const { open } = states['approval']!('hub-1');
+  expect(list({ open: open && { ...open, sentence: 'Stop amber.' } })).toEqual([
+    finding(
+      'act',
+      'waiting for an answer',
+      wording('Stop amber.', 'robin', '2026-11-28 04:22:33', '10 min'),
+      'baton approve hub-1 --plan ffffffffffff',
+    ),
+  ]);
+});
+
+test.each<[string, SnapshotOverrides, Concern[]]>([
+  ['has no standby by design', { config: makeConfig(withOneNode) }, []],
+  ['is not enrolled', { lease: undefined, ...reporting({ armed: false }) }, []],
+  ['has reports of unknown age', { notes: [] }, []],
+  ['has a running attempt in its journal', { attempts: [started] }, []],
+  ['has an attempt that was not withdrawn', { attempts: [ended('Done')] }, []],
+  [
+    'holds on without the control plane, and so is not armed',
+    {
+      config: { ...makeConfig(), policy: { ...makeConfig().policy, onControlPlaneLoss: 'hold' } },
+      ...reporting({ armed: false }),
+    },
+    [],
+  ],
+  ['is inactive in an unsettled term', { verdict: 'inactive', ...released }, []],
+  ['is inactive without a lease', { verdict: 'inactive', lease: undefined }, []],
+  ['is inactive without a ready standby', { verdict: 'inactive', head: 200 }, []],
+  [
+    'is inactive in an interrupted move',
+    { verdict: 'inactive', lease: fencing(), claimRunning: false },
+    ['stuck'],
+  ],
+  ['is being retired', { lease: fencing({ claim: endClaim }), claimRunning: false }, ['stuck']],
+  ['has a silent holder in an unsettled term', { ...released, silent: [amber] }, ['stuck']],
+  ['is down with a silent holder', { verdict: 'failing', silent: [amber] }, ['down']],
+  [
+    'is down again after a withdrawal',
+    { verdict: 'failing', attempts: [ended('Withdrawn')] },
+    ['down'],
+  ],
+  [
+    'is down in a frozen fleet',
+    { verdict: 'failing', frozen, silent: [birch] },
+    ['down', 'missing a guard'],
+  ],
+  ['is paused in a frozen fleet', { pause, frozen }, ['barred from failing over', 'paused']],
+  [
+    'is not enrolled, and has a node in distress',
+    { lease: undefined, ...reporting({}, { distress: 'Disk' }) },
+    ['in distress'],
+  ],
+])('the concerns of a validator that %s', (_, change, concerns) => {
+  expect(list(change).map(({ concern }) => concern)).toEqual(concerns);
+});
+
+test('a drain does not excuse another standby that is not ready', () => {
+  const change = { ...threeNodes, ...reporting({}, { synced: false }) };
+  expect(list({ ...change, drains: { [cedar]: 'drained' } })).toMatchObject([
+    { level: 'look', concern: 'short of a standby' },
+  ]);
+});
+
+describe('a stalled validator', () => {
+  const stall = (change: SnapshotOverrides) => list({ verdict: 'failing', ...change })[0];
+  const beganMs = nowMs - 120_000;
+  const tried = 'Tried one: No.';
+  const old = ended('Expired', { atMs: beganMs - 1 });
+  const advising = (next: string) => ({ attempts: [ended('NotSigning', { next })] });
+  const lowerFloor = 'baton lower-floor hub-1';
+
+  test.each([
+    ['baton status hub-1', lowerFloor],
+    ['baton failover hub-1 --to birch', 'baton failover hub-1 --to birch'],
+  ])('names the way past the watermark of a settled term, after the advice %s', (next, command) => {
+    const blocked = reporting({ distress: 'FloorHolds: the chain waits.' });
+    expect(stall({ ...blocked, ...advising(next), silent: [birch] })?.command).toBe(command);
+  });
+
+  test.each<[string, SnapshotOverrides, string]>([
+    ['an attempt from before the outage', { attempts: [old] }, ''],
+    ['an attempt without a recorded outage', { attempts: [old], outage: undefined }, ''],
+    ['an attempt that ended as it began', { attempts: [ended('X', { atMs: beganMs })] }, tried],
+    ['an attempt that joined another', { attempts: [ended('Joined')] }, ''],
+    ['an attempt without an end', { attempts: [started] }, wording()],
+    ['the old attempt of its term', { ...released, attempts: [old] }, wording(tried)],
+    [
+      'the old attempt of a settled term',
+      { lease: makeLease({ claim: run('one') }), attempts: [old] },
+      '',
+    ],
+    ['an old attempt and no lease', { lease: undefined, attempts: [old] }, ''],
+    ['a silent holder', { ...reporting({ distress: 'Disk' }), silent: [amber] }, ''],
+    [
+      'a second node that holds and is in distress',
+      { lease: makeLease({ holder: birch }), ...reporting({}, { distress: 'Disk' }) },
+      wording('birch'),
+    ],
+  ])('says what happened, given %s', (_, change, happened) => {
+    expect(stall(change)?.parts?.happened).toEqual(happened);
+  });
+
+  test('says why it cannot move', () => {
+    const next = wording('hub-1');
+    expect(stall({ lease: undefined })).toEqual({
+      ...finding('act', 'down', next, 'baton apply validators.yaml'),
+      parts: { happened: '', next },
+    });
+  });
+  test('does not blame the standby if the watermark is the cause', () => {
+    const change = { ...released, ...advising(lowerFloor), silent: [birch] };
+    expect(stall(change)?.parts?.next).toEqual(wording());
+  });
+
+  test.each<[string, SnapshotOverrides, string]>([
+    ['a dry run', { attempts: [ended('Refused', { code: 'DryRun', next: 'Deploy.' })] }, 'Deploy.'],
+    ['an attempt without an end', { ...released, attempts: [started] }, explain],
+    ['advice to fail over', { ...released, ...advising(failover) }, explain],
+    [
+      'advice to switch over',
+      { ...released, ...advising('baton switchover hub-1 --to a') },
+      explain,
+    ],
+    ['advice about a settled term', advising(lowerFloor), explain],
+    [
+      'advice from before the fence',
+      { lease: fencing(), claimRunning: false, ...advising(lowerFloor) },
+      explain,
+    ],
+    [
+      'an attempt while it is being retired',
+      { lease: fencing({ claim: endClaim }), claimRunning: false, attempts: [ended('X')] },
+      failover,
+    ],
+  ])('has the right command after %s', (_, change, command) => {
+    expect(stall(change)?.command).toBe(command);
+  });
+
+  test.each<[string, SnapshotOverrides, StatusFinding['level']]>([
+    ['is paused', { pause }, 'look'],
+    ['signs, and Watch will settle its term', { ...released, verdict: 'healthy' }, 'look'],
+    [
+      'signs, and Watch will not settle its term',
+      { ...released, verdict: 'healthy', frozen },
+      'act',
+    ],
+    ['is down in an unsettled term', released, 'act'],
+    [
+      'signs in an interrupted move',
+      { lease: fencing(), claimRunning: false, verdict: 'healthy' },
+      'act',
+    ],
+    [
+      'was tried on a halted chain',
+      { verdict: 'halted', outage: makeOutage({ state: 'halted' }), attempts: [ended('X')] },
+      'act',
+    ],
+  ])('that %s has the right level', (_, change, level) => {
+    expect(stall(change)?.level).toBe(level);
+  });
+});

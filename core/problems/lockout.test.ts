@@ -1,0 +1,85 @@
+import { expect, test } from 'vitest';
+import { makeSnapshot, nowMs, type SnapshotOverrides } from '../../test/support/console.ts';
+import { amber, birch, fencing, makeConfig, makeReport, robin } from '../../test/support/core.ts';
+import { encodeTakeoverWait } from '../guard/takeover-wait.ts';
+import { endClaim } from '../safety/lease.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { durationMs, type DurationMs } from '../safety/time.ts';
+import { updateProblems } from '../alerts/pages.ts';
+import { buildValidatorStatus, type ValidatorStatus } from '../view/status.ts';
+
+const viewPaused = (change: SnapshotOverrides): ValidatorStatus => {
+  const pause = { by: robin, reason: 'upkeep', atMs: nowMs };
+  return buildValidatorStatus(makeSnapshot({ verdict: 'failing', pause, ...change }));
+};
+
+const holder = (change: Partial<NodeReport>): SnapshotOverrides => ({
+  reports: {
+    [amber]: makeReport({ signing: false, ...change }),
+    [birch]: makeReport({ node: birch, signing: false }),
+  },
+});
+const waiting = (remainingMs: DurationMs | null): SnapshotOverrides => ({
+  ...holder({ rival: encodeTakeoverWait('a'.repeat(32), { beat: 1, remainingMs }) }),
+  silent: [amber],
+});
+const member = (distress: string): SnapshotOverrides => ({
+  ...holder({ distress }),
+  config: { ...makeConfig(), custody: 'gate' },
+  lease: undefined,
+});
+
+const resume = 'baton resume hub-1';
+const restart = 'sudo systemctl restart baton-guard@hub-1.service';
+
+test.each<[string, SnapshotOverrides, string]>([
+  ['an unproven guard', waiting(null), resume],
+  [
+    'an unproven guard on a halted chain',
+    { ...waiting(null), verdict: 'halted' },
+    `${resume} && baton failover hub-1`,
+  ],
+  ['an abandoned move', { lease: fencing(), claimRunning: false }, resume],
+  ['a key that KMS refuses', holder({ distress: 'access is denied' }), resume],
+  ['the same without a standby', { ...holder({ distress: 'denied' }), silent: [birch] }, restart],
+  ['a wrong key', holder({ distress: 'KeyInvalid: x' }), 'baton doctor hub-1'],
+  ['a refused Ethereum client', holder({ signing: true, distress: 'CallerRefused: x' }), resume],
+  ['a failed call to Solana', holder({ distress: 'AdminCallFailed: x' }), resume],
+  [
+    'a watermark above a halted chain',
+    { ...holder({ signing: true, distress: 'FloorHolds: x' }), verdict: 'halted' },
+    `${resume} && baton lower-floor hub-1`,
+  ],
+  ['a void membership', member('TableReplaced: x'), 'baton gate add hub-1 amber'],
+  ['a member without its key', member('access is denied'), restart],
+  [
+    'a malformed lease',
+    { ...holder({}), lease: undefined, readErrors: { malformed: 'x', unreachable: false } },
+    'baton doctor hub-1',
+  ],
+])('%s pages during a pause', (_, change, command) => {
+  const status = viewPaused(change);
+  expect(status.remarks[0]).toMatchObject({ level: 'act', command });
+  expect(updateProblems(status, {}, 9)).toEqual({ 'kept down': { sinceMs: 9 } });
+});
+
+test.each<[string, SnapshotOverrides]>([
+  ['a machine that is off', { silent: [amber] }],
+  ['a stopped client', holder({ distress: 'ValidatorDown: x' })],
+  ['a stopped member', member('ValidatorDown: x')],
+  ['a starting client', holder({ distress: 'Starting: x' })],
+  ['a stopped beacon node', holder({ synced: false, distress: 'no head' })],
+  ['a guard whose wait will end', waiting(durationMs(9_000))],
+  ['a copy of a guard that still reports', { ...waiting(null), silent: [] }],
+  ['a copy of a node that still signs', { ...waiting(null), verdict: 'healthy' }],
+  ['a running move', { lease: fencing() }],
+  ['a retirement', { lease: fencing({ claim: endClaim }), claimRunning: false }],
+])('%s does not', (_, change) => {
+  expect(updateProblems(viewPaused(change), {}, 9)).toEqual({});
+});
+
+test('the page closes during the pause, so that the next lockout pages again', () => {
+  const paged = { 'kept down': { sinceMs: 1, page: 'p' } };
+  expect(updateProblems(viewPaused({}), paged, 9)).toEqual(paged);
+  expect(updateProblems(viewPaused({ verdict: 'healthy' }), paged, 9)).toEqual({});
+});

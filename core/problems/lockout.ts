@@ -1,0 +1,199 @@
+import { parseDistressCode } from '../compat/legacy-text.ts';
+import { getEndReason } from '../failover/attempts.ts';
+import { endWithPeriod } from '../format.ts';
+import { getTakeoverWait } from '../guard/takeover-wait.ts';
+import { endClaim } from '../safety/lease.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { isMidMove } from '../safety/resumption.ts';
+import { checkCouldMove } from './could-move.ts';
+import type { DisplayHealth } from './health.ts';
+import type { NodeView } from './nodes.ts';
+import { getOutlook } from './outlook.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+
+/**
+ * A lockout is a state in which Baton itself keeps a validator from signing. Unlike a stopped client
+ * or a reboot, it outlasts the operator's maintenance, so no pause silences it.
+ */
+
+interface Advice {
+  readonly text: string;
+  readonly command: string;
+}
+
+interface Obstacle {
+  readonly code:
+    'Unreadable' | 'RestoredTable' | 'MidMove' | 'NodeUnproven' | 'Relinquished' | 'Refusal';
+  readonly text: string;
+  /** Set if a new term would not help. */
+  readonly command?: string | undefined;
+  /** The way out if no new term is possible. */
+  readonly lastResort?: Advice | undefined;
+}
+
+export type Lockout = Advice & Pick<Obstacle, 'code'>;
+
+interface Condition {
+  readonly health: DisplayHealth;
+  readonly nodes: readonly NodeView[];
+}
+
+/** With this distress nothing is signed, whatever the state of the gate and of the client. */
+const refusalCodes: readonly (string | null)[] = [
+  'CallerRefused',
+  'CannotSign',
+  'DutiesRefused',
+  'FloorHolds',
+  'GuardRefused',
+  'KeyInvalid',
+  'OpenInterrupted',
+  'SignerDown',
+  'SignerStopped',
+  'TableReplaced',
+];
+
+/** What a guard reports while its client is stopped, or on its way back. */
+const restartCodes: readonly (string | null)[] = [
+  'HealthUnknown',
+  'Starting',
+  'TowerMissing',
+  'ValidatorDown',
+  'VerifyingStop',
+];
+
+/** Distress without a known code counts too, if it keeps the gate of a synced node closed. */
+const isRefusing = (report: NodeReport): boolean => {
+  const code = parseDistressCode(report);
+  if (refusalCodes.includes(code)) return true;
+  return report.synced && !report.signing && !restartCodes.includes(code);
+};
+
+const getRestartCommand = (validator: string): string =>
+  `sudo systemctl restart baton-guard@${validator}.service`;
+
+const afterResume = ({ validator, pause }: ValidatorSnapshot, command: string): string =>
+  pause ? `baton resume ${validator} && ${command}` : command;
+
+const findRefusal = (snapshot: ValidatorSnapshot, { name, current }: NodeView): Obstacle | null => {
+  if (!current?.distress || !isRefusing(current)) return null;
+  const { validator, lease } = snapshot;
+  const text = `The guard of ${name} does not let it sign: ${endWithPeriod(current.distress)}`;
+  const refusal = { code: 'Refusal', text } as const;
+  const code = parseDistressCode(current);
+  if (code === 'FloorHolds' && lease) {
+    return { ...refusal, command: afterResume(snapshot, `baton lower-floor ${validator}`) };
+  }
+  if (code === 'TableReplaced' && !lease) {
+    return { ...refusal, command: `baton gate add ${validator} ${name}` };
+  }
+  // Every other node would meet the same key.
+  if (code === 'KeyInvalid' || code === 'SetKeysNeeded') {
+    return { ...refusal, command: `baton doctor ${validator}` };
+  }
+  // A restart cannot replace the new term that this refusal usually needs.
+  if (code === 'GuardRefused' && lease) return refusal;
+  const command = getRestartCommand(validator);
+  return { ...refusal, lastResort: { text: `Remove that cause. Then, on ${name}:`, command } };
+};
+
+export const findUnproven = (
+  { validator, reports }: ValidatorSnapshot,
+  { id, name, guard }: NodeView,
+): Obstacle | null => {
+  const report = reports[id];
+  // If the previous guard still reports, the one that waits is on a copy of the machine.
+  if (guard !== 'silent' || getTakeoverWait(report)?.remainingMs !== null) return null;
+  const obstacle = {
+    code: 'NodeUnproven',
+    text: `The guard of ${name} has restarted and stays closed, because it cannot rule out a running copy of the machine (NodeUnproven).`,
+  } as const;
+  if (report?.writer === undefined) return obstacle;
+  const lastResort = {
+    text: `Start the machine if it is down. Check in the provider's console that no copy of ${name} runs: if one does, two nodes will sign. Only then, on ${name}:`,
+    command: `echo ${report.writer} | sudo tee /var/lib/baton/${validator}/ended && ${getRestartCommand(validator)}`,
+  };
+  return { ...obstacle, lastResort };
+};
+
+const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): Obstacle | null => {
+  const { validator, config, lease, reports, readErrors } = snapshot;
+  const holder = nodes.find((node) => node.holder);
+  const unproven = holder && findUnproven(snapshot, holder);
+  if (snapshot.restored) {
+    // A guard must report in the restored table before its node can be fenced.
+    if (unproven) return unproven;
+    const text = 'No key is released until an operator adopts the restored table.';
+    return { code: 'RestoredTable', text, command: 'baton adopt-table validators.yaml' };
+  }
+  if (config?.custody === 'gate') {
+    return nodes.map((node) => findRefusal(snapshot, node)).find(Boolean) ?? null;
+  }
+  if (config && !lease && readErrors.malformed !== null) {
+    if (nodes.some(({ current }) => current?.signing)) return null;
+    const text = `No guard opens its gate without the lease: ${endWithPeriod(readErrors.malformed)}`;
+    return { code: 'Unreadable', text, command: `baton doctor ${validator}` };
+  }
+  if (!lease || !holder || lease.claim === endClaim) return null;
+  if (isMidMove(lease)) {
+    // With no standby left, the move can end only on the holder.
+    if (unproven && nodes.every(({ guard }) => guard === 'silent')) return unproven;
+    const text = `${lease.claim} left term ${lease.term} in ${lease.phase}, which keeps every gate closed.`;
+    return { code: 'MidMove', text };
+  }
+  if ((reports[holder.id]?.relinquished?.term ?? 0) >= lease.term) {
+    const text = `The guard of ${holder.name} has given up term ${lease.term}, and never signs in it again.`;
+    return { code: 'Relinquished', text };
+  }
+  return unproven ?? findRefusal(snapshot, holder);
+};
+
+/** How to get a new term, judged as if the pause had ended. Null if Watch is about to start one. */
+const adviseNewTerm = (
+  snapshot: ValidatorSnapshot,
+  condition: Condition,
+  { lastResort }: Obstacle,
+): Advice | null => {
+  const { validator, lease, pause, frozen } = snapshot;
+  if (frozen && lease) return { text: frozen.sentence, command: 'baton breaker' };
+  // Only Assess checks which table each guard uses.
+  const [last] = snapshot.attempts;
+  if (lastResort && last && getEndReason(last) === 'TableReplaced') return lastResort;
+  const resumed = { ...snapshot, pause: undefined };
+  const { answer, reason, next } = checkCouldMove(resumed, condition.health, condition.nodes);
+  if (answer === 'no') {
+    const command = afterResume(snapshot, next ?? `baton doctor ${validator}`);
+    return lastResort ?? { text: reason, command };
+  }
+  if (getOutlook(resumed, condition)?.isAutomatic !== true) {
+    const command = afterResume(snapshot, `baton failover ${validator}`);
+    return { text: 'It needs a failover, and Baton starts none by itself.', command };
+  }
+  const text = 'It needs a failover, which Baton starts when the pause ends.';
+  return pause ? { text, command: `baton resume ${validator}` } : null;
+};
+
+/**
+ * Without a pause, the page about a validator that is down names most obstacles. It cannot see a
+ * guard that may not report, and in mode `watch` it has only the verdict.
+ */
+const isPagedAnyway = (
+  { config, lease, pause }: ValidatorSnapshot,
+  { code }: Obstacle,
+): boolean => {
+  if (pause || code === 'NodeUnproven') return false;
+  const isAboutGuard = code === 'Relinquished' || code === 'Refusal';
+  return !(isAboutGuard && config?.policy.mode === 'watch' && lease?.phase === 'HELD');
+};
+
+/** The lockout that needs an operator, and that nothing else reports. */
+export const findLockout = (snapshot: ValidatorSnapshot, condition: Condition): Lockout | null => {
+  const { health, nodes } = condition;
+  if (health === 'healthy' || health === 'inactive') return null;
+  if (snapshot.running.length > 0 || snapshot.readErrors.unreachable) return null;
+  const obstacle = findObstacle(snapshot, nodes);
+  if (!obstacle || isPagedAnyway(snapshot, obstacle)) return null;
+  const { code, text, command } = obstacle;
+  if (command !== undefined) return { code, text, command };
+  const advice = adviseNewTerm(snapshot, condition, obstacle);
+  return advice && { code, text: `${text} ${advice.text}`, command: advice.command };
+};

@@ -1,0 +1,115 @@
+import { nodeName, type NodeConfig, type ValidatorConfig } from '../../config/config.ts';
+import { awaitsHandOver, findReleaseObstacle } from '../../failover/readiness/own-key.ts';
+import {
+  canProve,
+  predictEvidence,
+  uncheckedFences,
+} from '../../failover/readiness/proof-outlook.ts';
+import { getReadiness, moveKinds } from '../../failover/readiness/standby.ts';
+import { isUnarmed, listMissingMembers } from '../../fleet/survey.ts';
+import type { Lease } from '../../safety/lease.ts';
+import { toValidatorState } from '../nodes.ts';
+import { describePause } from '../pause.ts';
+import type { ValidatorSnapshot } from '../snapshot.ts';
+import { expectedForMs, sightIf, type Sighting, type Sightings } from './obstacle.ts';
+
+/**
+ * The obstacles that a validator's snapshot shows. Assess stops at its first refusal. This applies
+ * its rules one by one, so that no obstacle hides another.
+ */
+
+export type LeasedSnapshot = ValidatorSnapshot & {
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+};
+
+export const isLeased = (snapshot: ValidatorSnapshot): snapshot is LeasedSnapshot =>
+  snapshot.config?.custody === 'release' && snapshot.lease !== undefined;
+
+/** A pause announces work on the nodes. One that has been forgotten must not hide their faults. */
+const isUnderMaintenance = ({ pause, atMs }: ValidatorSnapshot): boolean =>
+  pause !== undefined && atMs - pause.atMs < expectedForMs;
+
+/** During maintenance or a move, nodes are expected to be down. */
+export const canJudgeNodes = (snapshot: ValidatorSnapshot): boolean =>
+  !isUnderMaintenance(snapshot) && snapshot.running.length === 0 && snapshot.drains !== null;
+
+/** A drain has a reminder of its own. */
+export const listNodesInService = ({ config, lease, drains }: LeasedSnapshot): NodeConfig[] =>
+  config.nodes.filter(({ id }) => id === lease.holder || !drains?.[id]);
+
+export const listStandbys = (snapshot: LeasedSnapshot): NodeConfig[] =>
+  listNodesInService(snapshot).filter(({ id }) => id !== snapshot.lease.holder);
+
+const checkStandbys = (snapshot: LeasedSnapshot): Sighting[] => {
+  const state = toValidatorState(snapshot, snapshot.config);
+  const standbys = listStandbys(snapshot).map((node) => ({
+    ...node,
+    ...getReadiness(state, node.id, { ...moveKinds.outage, ignoresKeys: true }),
+  }));
+  const hasSpare = standbys.some(({ reason }) => reason === null);
+  return standbys.flatMap(({ id, name, reason, unavailable }) => {
+    // A full machine is a fault only if no other node could take over.
+    if (reason === null || (unavailable && hasSpare)) return [];
+    const report = snapshot.reports[id];
+    const isBeingAdded = !report || (hasSpare && awaitsHandOver(report));
+    return { node: name, detail: reason, hasSpare, isExpected: isBeingAdded };
+  });
+};
+
+const checkNodes = (snapshot: LeasedSnapshot): Sightings => {
+  const { config, lease, reports } = snapshot;
+  const state = { ...toValidatorState(snapshot, config), lease, fences: uncheckedFences };
+  const holder = { node: nodeName(config, lease.holder) };
+  const ownKey = findReleaseObstacle({ config, lease, reports: Object.values(reports) });
+  const proofs = listStandbys(snapshot).map(({ id }) => predictEvidence({ ...state, to: id }));
+  return {
+    StandbyNotReady: checkStandbys(snapshot),
+    OwnKey: sightIf(ownKey !== null, { detail: ownKey?.message }),
+    GuardUnarmed: sightIf(isUnarmed({ config, lease, polls: [reports] }), holder),
+    NoProof: sightIf(
+      lease.phase !== 'FENCED' && proofs.length > 0 && !proofs.some(canProve),
+      holder,
+    ),
+  };
+};
+
+const checkVantages = ({ config, verdict, dutyHealth }: LeasedSnapshot): Sighting[] => {
+  if (verdict === 'unobservable') return [{}];
+  const names = config.vantages.map(({ name }) => name);
+  const down = Object.keys(dutyHealth?.record.vantagesDown ?? {}).filter((name) =>
+    names.includes(name),
+  );
+  const isShort = down.length > 0 && names.length - down.length < config.policy.verdict.vantages;
+  return sightIf(isShort, { detail: `repair or replace ${down.join(', ')}` });
+};
+
+/** An active-active validator fails over by having another member that signs already. */
+const checkMembers = (snapshot: ValidatorSnapshot, config: ValidatorConfig): Sighting[] => {
+  const { reports, silent } = toValidatorState(snapshot, config);
+  const missing = listMissingMembers(config, { reports, silent, excluded: snapshot.drains ?? {} });
+  return missing.map((id) => ({ node: nodeName(config, id), isExpected: !reports[id] }));
+};
+
+const checkFailover = (snapshot: LeasedSnapshot, dryRun: boolean): Sightings => {
+  const { frozen, history, watchAlive } = snapshot;
+  return {
+    FleetFrozen: sightIf(frozen !== null, { detail: frozen?.sentence }),
+    // A set-up ends the dry run just before its first move.
+    DryRun: sightIf(dryRun, { isExpected: history.length === 0 }),
+    Paused: snapshot.pause ? [{ detail: describePause(snapshot.pause), isExpected: true }] : [],
+    ...(watchAlive !== null && { WatchStopped: sightIf(!watchAlive) }),
+    ...(watchAlive && !isUnderMaintenance(snapshot) && { VantagesLost: checkVantages(snapshot) }),
+    ...(canJudgeNodes(snapshot) && checkNodes(snapshot)),
+  };
+};
+
+export const checkSnapshot = (
+  snapshot: ValidatorSnapshot,
+  { dryRun }: { readonly dryRun: boolean },
+): Sightings => {
+  if (isLeased(snapshot)) return checkFailover(snapshot, dryRun);
+  const { config } = snapshot;
+  if (config?.custody !== 'gate' || !canJudgeNodes(snapshot)) return {};
+  return { MemberNotSigning: checkMembers(snapshot, config) };
+};

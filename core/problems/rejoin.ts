@@ -1,0 +1,64 @@
+import { getNodeName } from '../config/node-names.ts';
+import { explainNotReady, moveKinds } from '../failover/readiness/standby.ts';
+import { endWithPeriod } from '../format.ts';
+import type { NodeId, ValidatorId } from '../safety/ids.ts';
+import { toValidatorState } from './nodes.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+
+/** Whether a fenced node becomes a standby again by itself, and what to do if it does not. */
+
+interface RejoinOutlook {
+  readonly text: string;
+  /** Null if no command would help. */
+  readonly command: string | null;
+  /** It may become a standby without an operator. */
+  readonly isExpected: boolean;
+}
+
+export interface AbsentNode extends RejoinOutlook {
+  readonly validator: ValidatorId;
+  readonly name: string;
+}
+
+/** Why the node is not ready, apart from its quarantine. */
+const explainUnfit = (snapshot: ValidatorSnapshot, node: NodeId): string | null => {
+  const { config, readErrors } = snapshot;
+  if (!config || readErrors.unreachable) return 'its state could not be read';
+  const state = { ...toValidatorState(snapshot, config), quarantined: [] };
+  return explainNotReady(state, node, moveKinds.none);
+};
+
+export const describeQuarantine = (snapshot: ValidatorSnapshot, node: NodeId): RejoinOutlook => {
+  const { validator, pause, frozen } = snapshot;
+  const name = getNodeName(snapshot, node);
+  const progress = snapshot.rejoins?.[node];
+  const obstacle = progress?.obstacle ?? 'it was fenced, and has not shown yet that it works';
+  const text = `${name} is in quarantine: ${obstacle}.`;
+  const isExpected = progress?.needsOperator === false && !pause && !frozen;
+  // A node that works, but on which the rejoin document cannot run, would stay there for good.
+  const isStuck = progress?.hasFailedStart === true && explainUnfit(snapshot, node) === null;
+  if (isExpected && !isStuck) {
+    return { text: `${text} It rejoins by itself once it works.`, command: null, isExpected };
+  }
+  const command = `baton readmit ${validator} ${name}`;
+  return { text: `${text} If you know that it works:`, command, isExpected };
+};
+
+/** Those of these nodes that are neither the holder nor a working standby. */
+export const listAbsentNodes = (
+  snapshot: ValidatorSnapshot,
+  nodes: readonly NodeId[],
+): AbsentNode[] => {
+  const { validator, lease, quarantined, pause } = snapshot;
+  return nodes.flatMap((node): AbsentNode[] => {
+    if (node === lease?.holder) return [];
+    const name = getNodeName(snapshot, node);
+    if (quarantined.includes(node)) {
+      return [{ validator, name, ...describeQuarantine(snapshot, node) }];
+    }
+    const reason = explainUnfit(snapshot, node);
+    if (reason === null) return [];
+    const text = `${name} is not ready: ${endWithPeriod(reason)}`;
+    return [{ validator, name, text, command: null, isExpected: !pause }];
+  });
+};
