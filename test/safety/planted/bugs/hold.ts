@@ -62,7 +62,7 @@ export const holdBugs: readonly Bug[] = [
         'if (!namesThisNode) {',
       ),
     ],
-    catchers: [sim('--seeds', '150')],
+    catchers: [sim('--seed', '1', '--scenario', 'switchover')],
   },
   {
     name: 'takes-over-a-live-report',

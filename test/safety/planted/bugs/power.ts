@@ -13,7 +13,6 @@ export const powerBugs: readonly Bug[] = [
       ),
     ],
     catchers: [
-      sim('--machines', '--from', '10', '--seeds', '3'),
       sim('--machines', '--from', '23', '--seeds', '3'),
       sim('--machines', '--from', '36', '--seeds', '30'),
     ],

@@ -186,6 +186,12 @@ export class InvariantChecker extends ViolationReporter {
     this.violate(`a command stops ${this.#getName(node)}, which term ${term} does not fence`);
   }
 
+  /** It would get no key, but the guard's own rule must hold without that second barrier. */
+  onOpening(node: string, { phase, term }: Lease): void {
+    if (phase !== 'FENCING' && phase !== 'FENCED') return;
+    this.violate(`${node} tried to open its gate in term ${term}, which fences it`);
+  }
+
   /** A node decrypted the key. */
   onDecrypt(arn: string, context: Readonly<Record<string, string>>): void {
     const node = this.#options.config().nodes.find(({ principal }) => principal === arn);

@@ -3,6 +3,7 @@ import { runCommand } from '../../../../adapters/os/commands.ts';
 import { getHandOverRules } from '../../../../chains/registries/nodes.ts';
 import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
 import type { Driver, DriverOptions } from '../../../../chains/interface/node/driver.ts';
+import type { Lease } from '../../../../core/safety/lease.ts';
 import type { Succession } from '../../../../guard/machine/succession.ts';
 import type { ValidatorUnit } from '../../../../guard/unit/validator-unit.ts';
 import { unreadLaunch } from '../../../../chains/interface/node/launch.ts';
@@ -92,6 +93,8 @@ export interface MachineOptions {
   readonly commit: (height: number) => unknown;
   readonly onSigned: (duty: Vote | Proposal, signature: string, publicKey: string) => void;
   readonly onDurable: (text: string) => void;
+  /** The guard has decided that this lease lets it sign, and asks for its key. */
+  readonly onOpening?: (lease: Lease) => void;
 }
 
 export type CreateDriver = (options: DriverOptions) => Driver;
@@ -463,8 +466,11 @@ export class GuardRun {
       succession: unit && this.#machine.daemon?.openSuccession(),
       readLease: (signal) => lease.read(config.validator, signal),
       peekLease: (signal) => lease.peek(config.validator, signal),
-      openKey: ({ sealed, term }, signal) =>
-        openKey({ sealed: sealed?.term === term ? sealed : null, version: term }, signal),
+      openKey: (read, signal) => {
+        const { sealed, term } = read;
+        this.#machine.options.onOpening?.(read);
+        return openKey({ sealed: sealed?.term === term ? sealed : null, version: term }, signal);
+      },
     });
     return withInventory(guard);
   }

@@ -142,6 +142,9 @@ export class SimValidator {
         for (const listener of this.signatureListeners) listener(machine);
         if (key === this.key.publicKey) this.signatures.add(scheduler.nowMs, Number(duty.height));
       },
+      onOpening: (lease) => {
+        this.checker.onOpening(node.name, lease);
+      },
       onDurable: (text) => {
         this.checker.onDurable(node.name, text);
       },
