@@ -9,6 +9,7 @@ import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
 import { listDifferentIdentity } from '../../core/guard/settings-digest.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite, type Lease, type Sealed } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
 import { findContinuedTerm, keyFields } from '../../core/safety/term-keys.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
@@ -102,6 +103,17 @@ const stateContinuation = (
   return { handover: encodeContinuation({ from, imported: vault.watermark }, failedTrial) };
 };
 
+/** A holder whose term changes nothing may sign on without having read that term. */
+const getBaseline = (
+  { plan, holder }: z.output<typeof contract.input>,
+  config: ValidatorConfig,
+  report: NodeReport | undefined,
+): Pick<z.input<typeof contract.output>, 'baseline'> => {
+  const otherKeys = listDifferentIdentity(keyFields.parse(config.chain), report?.build ?? '');
+  const changesNothing = plan?.candidate !== holder && otherKeys.length === 0;
+  return changesNothing ? { baseline: { height: null, acceptsOldTerm: true } } : {};
+};
+
 /**
  * Gives the current holder a new term. This is safe without proof, because the key was never
  * released to another node, either in this table or in one that it was restored from.
@@ -121,10 +133,13 @@ export const reinstate: Task<
       ? `${input.holder} has term ${term}.`
       : `Reinstated ${input.holder} in term ${term}: no other node got the key.`,
   });
-  if (current?.attempt === attempt) return toOutput(current.term);
+  const { config } = await requireConfig(deps, input.validator, signal);
+  if (current?.attempt === attempt) {
+    const report = await deps.records.readReport(input.validator, input.holder, signal);
+    return { ...toOutput(current.term), ...getBaseline(input, config, report) };
+  }
 
   const lease = await requireOwnedLease(deps, input, signal);
-  const { config } = await requireConfig(deps, input.validator, signal);
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const vault = await deps.records.readVault(input.validator, signal);
   if (lease.holder !== input.holder || !node) {
@@ -188,10 +203,7 @@ export const reinstate: Task<
     }),
     signal,
   );
-  const otherKeys = listDifferentIdentity(keyFields.parse(config.chain), report?.build ?? '');
-  const changesNothing = plan?.candidate !== lease.holder && otherKeys.length === 0;
-  const baseline = changesNothing && ({ height: null, acceptsOldTerm: true } as const);
-  const output = { ...toOutput(next.term), ...(baseline && { baseline }) };
+  const output = { ...toOutput(next.term), ...getBaseline(input, config, report) };
   const note = failedTrial
     ? ` Any added key waits until you restart the holder's client, because ${failedTrial}.`
     : '';
