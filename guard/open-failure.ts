@@ -1,12 +1,12 @@
 import { isKmsOutage } from '../adapters/aws/kms/keys.ts';
 import { parseDistressCode } from '../core/compat/legacy-text.ts';
 import { BatonError } from '../core/errors.ts';
+import type { DistressCode } from '../core/guard/distress-codes.ts';
 import {
   formatDistress,
   NotReadyError,
   toDistress,
   type Distress,
-  type DistressCode,
 } from '../core/guard/distress.ts';
 
 /**

@@ -1,6 +1,7 @@
 import { CrashBackoff } from '../chains/shared/node/crash-backoff.ts';
 import type { Driver, Health } from '../chains/interface/node/driver.ts';
-import { NotReadyError, starting, type DistressCode } from '../core/guard/distress.ts';
+import type { DistressCode } from '../core/guard/distress-codes.ts';
+import { NotReadyError, starting } from '../core/guard/distress.ts';
 import {
   chooseAction,
   isDown,

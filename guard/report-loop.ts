@@ -1,11 +1,7 @@
 import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
 import type { Driver, Health } from '../chains/interface/node/driver.ts';
-import {
-  formatDistress,
-  healthUnknown,
-  type Distress,
-  type DistressCode,
-} from '../core/guard/distress.ts';
+import type { DistressCode } from '../core/guard/distress-codes.ts';
+import { formatDistress, healthUnknown, type Distress } from '../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import type { GuardOptions } from './options.ts';
 import type { Pacer } from './reporting/pacer.ts';

@@ -1,5 +1,10 @@
 import type { ClientInfo } from '../guard/client.ts';
-import { formatDistress, type Distress, type DistressCode } from '../guard/distress.ts';
+import {
+  type DistressCode,
+  type DistressTrait,
+  listDistressTraits,
+} from '../guard/distress-codes.ts';
+import { formatDistress, type Distress } from '../guard/distress.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
 import type { DownKind, NodeReport } from '../safety/report.ts';
@@ -24,17 +29,12 @@ export const reportsDistress = (report: Report, code: DistressCode): boolean =>
 export const followsKnownFailure = (reason: string): boolean =>
   reason.endsWith('the new holder reported a failure or fell silent.');
 
-/** An unsupported request needs an operator, and no move can cure it. The others are the operator's own doing. */
-const faultlessCodes: readonly DistressCode[] = [
-  'RequestUnsupported',
-  'KeysActive',
-  'KeysPending',
-  'PlannedRestart',
-  'RestartPending',
-];
+export const hasDistressTrait = (report: Report, trait: DistressTrait): boolean =>
+  typeof report?.distress === 'string' &&
+  listDistressTraits(parseDistressCode(report)).includes(trait);
 
 export const reportsNodeFault = (report: NonNullable<Report>): boolean =>
-  report.distress !== null && !faultlessCodes.some((code) => reportsDistress(report, code));
+  report.distress !== null && !hasDistressTrait(report, 'faultless');
 
 /** Before a hand-over, this code follows that of the key inventory. */
 export const reportsCannotSign = (report: Report): boolean =>

@@ -15,7 +15,7 @@ import { parseCommand, parseEndCode, reportsDistress } from '../compat/legacy-te
 import { getPrincipalName } from '../safety/approval.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
-import { describeExcuse } from '../watch/excuse.ts';
+import { getRecordedExcuse } from '../watch/excuse.ts';
 import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
@@ -237,7 +237,7 @@ const getMainFinding = (
     const text = ['A failover is running.', wayOut?.text].filter(Boolean).join(' ');
     return warn('failing over', text, wayOut?.command ?? `baton explain ${running}`);
   }
-  const excuse = health === 'failing' && describeExcuse(snapshot.outage, snapshot.atMs);
+  const excuse = health === 'failing' && getRecordedExcuse(snapshot.outage, snapshot.atMs)?.text;
   if (excuse) return warn('missing signatures', excuse, null);
   // Its first signature after it has returned to the set settles the term.
   if (health === 'inactive' && lease?.phase === 'RELEASED') return null;

@@ -1,4 +1,4 @@
-import { parseDistressCode } from '../compat/legacy-text.ts';
+import { parseDistressCode, hasDistressTrait } from '../compat/legacy-text.ts';
 import { getEndReason } from '../failover/attempts.ts';
 import { endWithPeriod } from '../format.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
@@ -38,35 +38,10 @@ interface Condition {
   readonly nodes: readonly NodeView[];
 }
 
-/** With this distress nothing is signed, whatever the state of the gate and of the client. */
-const refusalCodes: readonly (string | null)[] = [
-  'CallerRefused',
-  'CannotSign',
-  'DutiesRefused',
-  'FloorHolds',
-  'GuardRefused',
-  'KeyInvalid',
-  'OpenInterrupted',
-  'SignerDown',
-  'SignerStopped',
-  'TableReplaced',
-];
-
-/** What a guard reports while its client is stopped, or on its way back. */
-const restartCodes: readonly (string | null)[] = [
-  'HealthUnknown',
-  'Starting',
-  'TowerMissing',
-  'ValidatorDown',
-  'VerifyingStop',
-];
-
 /** Distress without a known code counts too, if it keeps the gate of a synced node closed. */
-const isRefusing = (report: NodeReport): boolean => {
-  const code = parseDistressCode(report);
-  if (refusalCodes.includes(code)) return true;
-  return report.synced && !report.signing && !restartCodes.includes(code);
-};
+const isRefusing = (report: NodeReport): boolean =>
+  hasDistressTrait(report, 'refusing') ||
+  (report.synced && !report.signing && !hasDistressTrait(report, 'restarting'));
 
 const getRestartCommand = (validator: string): string =>
   `sudo systemctl restart baton-guard@${validator}.service`;

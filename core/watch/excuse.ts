@@ -1,5 +1,5 @@
 import { getDownKind } from '../compat/down-kind.ts';
-import { reportsDistress } from '../compat/legacy-text.ts';
+import { hasDistressTrait } from '../compat/legacy-text.ts';
 import { reportsFailedTerm } from './new-holder.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -30,16 +30,9 @@ export const excuseTexts: Readonly<Record<NonNullable<Outage['excuse']>, string>
   PlannedRestart: 'Its client is in a planned restart, which starts no failover unless it fails.',
 };
 
-/** A guard that is the signer reports a client that loads as down. */
-const isGettingReady = (report: NodeReport, lease: Lease): boolean => {
-  if (reportsFailedTerm(report, lease, { startsWithTerm: true })) return false;
-  return (
-    reportsDistress(report, 'Starting') ||
-    reportsDistress(report, 'TowerMissing') ||
-    reportsDistress(report, 'ValidatorDown') ||
-    !(report.signing && report.synced)
-  );
-};
+const isGettingReady = (report: NodeReport, lease: Lease): boolean =>
+  !reportsFailedTerm(report, lease, { startsWithTerm: true }) &&
+  (hasDistressTrait(report, 'loading') || !(report.signing && report.synced));
 
 const isSinceEnrolment = ({ outage, lease, hasSigned, nowMs }: ExcuseFacts): boolean => {
   const enrolledMs = lease.evidence?.atMs ?? -Infinity;
@@ -55,7 +48,7 @@ const isSinceEnrolment = ({ outage, lease, hasSigned, nowMs }: ExcuseFacts): boo
 export const findExcuse = (facts: ExcuseFacts): Pick<Outage, 'excuse' | 'readyingMs'> => {
   const { outage, lease, holder, nowMs } = facts;
   if (lease.phase !== 'HELD' || !holder || isSilentHolder(outage, holder, nowMs)) return {};
-  if (reportsDistress(holder, 'PlannedRestart')) return { excuse: 'PlannedRestart' };
+  if (hasDistressTrait(holder, 'planned')) return { excuse: 'PlannedRestart' };
   if (!isSinceEnrolment(facts)) return {};
   const downKind = getDownKind(holder);
   if (downKind !== null && downKind !== 'other') return {};
@@ -68,8 +61,12 @@ export const findExcuse = (facts: ExcuseFacts): Pick<Outage, 'excuse' | 'readyin
   return isDue ? {} : { excuse: 'HandOver', readyingMs };
 };
 
-/** What Watch has recorded, as a message. It lapses if Watch stops, when alarms must take over. */
-export const describeExcuse = (recorded: Outage | undefined, nowMs: number): string | null => {
+/** What Watch has recorded. It lapses if Watch stops, when alarms must take over. */
+export const getRecordedExcuse = (
+  recorded: Outage | undefined,
+  nowMs: number,
+): { readonly text: string; readonly untilMs: number } | null => {
   const { excuse, reports } = getOngoingOutage(recorded) ?? {};
-  return excuse && reports && nowMs - reports.atMs < maxRecordAgeMs ? excuseTexts[excuse] : null;
+  const untilMs = (reports?.atMs ?? -Infinity) + maxRecordAgeMs;
+  return excuse && nowMs < untilMs ? { text: excuseTexts[excuse], untilMs } : null;
 };

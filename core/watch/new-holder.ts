@@ -1,21 +1,9 @@
-import { parseDistressCode, reportsNodeFault } from '../compat/legacy-text.ts';
+import { parseDistressCode, reportsNodeFault, hasDistressTrait } from '../compat/legacy-text.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { reportsCrashLoop } from '../compat/down-kind.ts';
 
 /** Tells a new holder that has failed from one that only needs time. It proves nothing. */
-
-/** A guard reports these while it waits for the chain, an operator or its client. */
-const waitCodes: readonly (string | null)[] = [
-  null,
-  'ClientUnreachable',
-  'FloorHolds',
-  'HealthUnknown',
-  'NodeKeptDown',
-  'SetKeysNeeded',
-  'StoppedWithKeys',
-  'TowerMissing',
-];
 
 /**
  * @param client.startsWithTerm the activation may start the client, which is then down for a while.
@@ -31,5 +19,5 @@ export const reportsFailedTerm = (
   if (code === 'ValidatorDown' || code === 'Starting') {
     return !client.startsWithTerm || reportsCrashLoop(report);
   }
-  return code === 'SignerStopped' || (!report.signing && !waitCodes.includes(code));
+  return code === 'SignerStopped' || (!report.signing && !hasDistressTrait(report, 'waiting'));
 };

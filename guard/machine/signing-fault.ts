@@ -1,7 +1,8 @@
 import { getNodeCode } from '../../chains/registries/nodes.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { formatDistress, type Distress, type DistressCode } from '../../core/guard/distress.ts';
+import type { DistressCode } from '../../core/guard/distress-codes.ts';
+import { formatDistress, type Distress } from '../../core/guard/distress.ts';
 
 /** Finds out that a guard cannot sign before a validator is stopped for its sake. */
 

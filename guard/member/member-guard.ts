@@ -149,7 +149,10 @@ export class MemberGuard {
 
   #onReadError(error: unknown): void {
     this.#readFailed = true;
-    if (!(error instanceof BatonError) || !['TableReplaced', 'GuardRefused'].includes(error.code)) {
+    if (
+      !(error instanceof BatonError) ||
+      (error.code !== 'TableReplaced' && error.code !== 'GuardRefused')
+    ) {
       // Keep the key: the arbiter decides whether it signs.
       this.#log(`The membership of this node cannot be read (${(error as Error).name}).`);
       return;

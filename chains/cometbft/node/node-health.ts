@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
-import { formatAddress } from '../../../core/guard/distress.ts';
+import { formatAddress, type Distress } from '../../../core/guard/distress.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 import { getHeight, type Watermark } from '../../../core/safety/watermark.ts';
 import type { Health } from '../../interface/node/driver.ts';
@@ -85,7 +85,7 @@ export class NodeHealth {
       const wrongChain = this.#checkChain(info?.network);
       if (wrongChain) return wrongChain;
       this.horizon.recordHead(toHorizonHead(sync.latest_block_height));
-      const distress =
+      const distress: Distress | null =
         disconnectedMs > maxDisconnectedMs
           ? {
               code: 'SignerNotDialled',

@@ -1,5 +1,5 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
-import type { Distress, DistressCode } from '../../../core/guard/distress.ts';
+import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 import type { getJson } from '../../shared/rpc/http.ts';
 import { parsePosition } from '../protocol/round.ts';
@@ -50,7 +50,7 @@ export class UnappliedBlock {
     }
     if (this.#isApplied !== false) return null;
     return {
-      code: 'BlockNotApplied' satisfies DistressCode,
+      code: 'BlockNotApplied',
       message: `the node has stored block ${height} but cannot apply it. At an upgrade height, start the new binary; otherwise look for CONSENSUS FAILURE in its log.`,
     };
   }

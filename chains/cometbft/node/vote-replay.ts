@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
-import type { Distress, DistressCode } from '../../../core/guard/distress.ts';
+import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 import {
   covers,
@@ -107,7 +107,7 @@ export class VoteReplay {
         `the chain waits for this validator's vote of ${formatDuty(round.duty)},`,
         `and this node signs nothing up to ${formatDuty(last)}. Next: baton status VALIDATOR`,
       ].join(' ');
-      return { code: 'FloorHolds' satisfies DistressCode, message };
+      return { code: 'FloorHolds', message };
     }
     if (!wasRestarted || missingForMs >= retryMs) {
       this.#restartedFor = duty;

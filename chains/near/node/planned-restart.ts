@@ -1,4 +1,4 @@
-import type { Distress, DistressCode } from '../../../core/guard/distress.ts';
+import type { Distress } from '../../../core/guard/distress.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 import type { Health } from '../../interface/node/driver.ts';
 
@@ -9,7 +9,7 @@ const maxRestartMinutes = 10;
 const settleMs = 15_000;
 
 const restarting: Distress = {
-  code: 'PlannedRestart' satisfies DistressCode,
+  code: 'PlannedRestart',
   message: `neard is restarting as planned, and has ${maxRestartMinutes} minutes for that.`,
 };
 

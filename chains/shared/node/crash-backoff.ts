@@ -55,7 +55,7 @@ export class CrashBackoff {
   }
 
   #wait(kind: DownKind, message: string): void {
-    const distress = { code: 'ValidatorDown', kind, message };
+    const distress: Distress = { code: 'ValidatorDown', kind, message };
     this.#down = { sinceMs: this.#clock.monotonicMs(), delayMs: this.#nextDelayMs, distress };
     this.#startedMs = null;
     this.#nextDelayMs = Math.min(maxDelayMs, Math.max(firstDelayMs, this.#nextDelayMs * 2));

@@ -295,7 +295,7 @@ export class SystemdDriver implements Driver {
     const unitHealth = isHolder
       ? await this.#checkHolder()
       : { distress: await this.#monitor.findStandbyDistress({ mustRun: false }) };
-    const healthFault =
+    const healthFault: Distress | null =
       health === null
         ? { code: 'HealthUnknown', message: 'the health command returned no valid result.' }
         : null;

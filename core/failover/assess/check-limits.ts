@@ -1,6 +1,6 @@
 import { pluralize } from '../../format.ts';
 import type { Lease } from '../../safety/lease.ts';
-import { describeExcuse } from '../../watch/excuse.ts';
+import { getRecordedExcuse } from '../../watch/excuse.ts';
 import { getLimits, maxUnsignedInARow, type ValidatorLimits } from './validator-limits.ts';
 import type { AssessInput } from './assess-input.ts';
 import {
@@ -26,8 +26,8 @@ const refuseBeforeFirstDuty = (
   { verifyEndMs }: ValidatorLimits,
 ): Refusal | null => {
   // Watch has applied this itself, from newer facts than its record has.
-  const excuse = request.cause.kind === 'alarm' && describeExcuse(outage, nowMs);
-  if (excuse) return refuse('CoolDown', excuse, `baton status ${config.id}`);
+  const excuse = request.cause.kind === 'alarm' && getRecordedExcuse(outage, nowMs);
+  if (excuse) return refuse('CoolDown', excuse.text, `baton status ${config.id}`);
   const agoMs = nowMs - (lease.evidence?.atMs ?? -Infinity);
   if (duty?.kind === 'eip3076' && lease.term === 1 && agoMs < maxEpochWaitMs) {
     return refuse(

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { followsKnownFailure, reportsDistress } from '../../compat/legacy-text.ts';
+import { followsKnownFailure, hasDistressTrait } from '../../compat/legacy-text.ts';
 import { evidenceKinds } from '../../safety/evidence.ts';
 import { term } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -63,13 +63,6 @@ export const quarantineNotes = z.strictObject({
 });
 export type QuarantineNotes = z.infer<typeof quarantineNotes>;
 
-/** Distress that says nothing against the daemon. */
-const sparesDaemon = (report: NodeReport): boolean =>
-  reportsInterruption(report) ||
-  (['HealthUnknown', 'RecordLost', 'OpenInterrupted'] as const).some((code) =>
-    reportsDistress(report, code),
-  );
-
 /**
  * Classifies the failure of the holder that a plan replaces, or returns null if it has not failed.
  * @param holder `runsOnlyWithKey`: see the field of the same name in chains/interface/chain.ts. `isSilent`:
@@ -90,7 +83,8 @@ export const findHolderFault = (
   const isFenced = plan.phase === 'FENCING' || plan.phase === 'FENCED';
   if (!report || isFenced || plan.candidate === plan.holder) return null;
   if (report.distress !== null) {
-    const isHidden = runsOnlyWithKey && !sparesDaemon(report);
+    const isSpared = reportsInterruption(report) || hasDistressTrait(report, 'sparesClient');
+    const isHidden = runsOnlyWithKey && !isSpared;
     return { kind: isHidden ? 'hidden' : 'visible', message: report.distress };
   }
   if (plan.kind !== 'failover') return null;

@@ -6,7 +6,7 @@ import {
   listDifferentSettings,
   type Setting,
 } from '../../guard/settings-digest.ts';
-import { reportsDistress, reportsNodeFault } from '../../compat/legacy-text.ts';
+import { reportsDistress, reportsNodeFault, hasDistressTrait } from '../../compat/legacy-text.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import type { Outage } from '../../watch/outage.ts';
@@ -79,8 +79,6 @@ const checkMachine = ({ code, reason }: Unavailability): StandbyPrecondition => 
   why: reason,
 });
 
-const termRefusals = ['OpenFailed', 'GuardRefused', 'KeyInvalid'] as const;
-
 const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPrecondition[] => {
   const { config, lease, reports, head, obstacle } = facts;
   const report = reports[node];
@@ -102,9 +100,9 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
   // ReleaseKey quarantines the holder before the release, which may then fail.
   const quarantined = !isRenewal && facts.quarantined.includes(node);
   // A new term is exactly what a holder needs whose record is lost, or whose file has changed.
-  const refusesTerm = termRefusals.some((code) => reportsDistress(report, code));
+  const refusesTerm = hasDistressTrait(report, 'rejectsTerm');
   const isCured =
-    isRenewal && (reportsDistress(report, 'RecordLost') || (move.isPlanned && refusesTerm));
+    isRenewal && (hasDistressTrait(report, 'needsTerm') || (move.isPlanned && refusesTerm));
   const distress = reportsNodeFault(report) && !isCured ? report.distress : null;
   // Until the enrolment, a guard has only its file.
   const enrolledBuild = lease ? report.build : '';

@@ -331,10 +331,9 @@ export class MemberSigner {
       }
       return { signature, extensionSignature };
     } catch (error) {
-      const [code, reason] =
-        error instanceof BatonError
-          ? [error.code, error.message]
-          : ['KeyServiceFailed', (error as Error).name];
+      const known = error instanceof BatonError ? error : undefined;
+      const code = known?.code === 'KeyInvalid' ? known.code : 'KeyServiceFailed';
+      const reason = known?.message ?? (error as Error).name;
       this.#fault = { code, message: `${formatDuty(toWatermark(duty))} is not signed: ${reason}.` };
       return refuse(refusalCodes.key, 'signing with the key failed');
     }
