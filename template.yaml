@@ -1109,6 +1109,14 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, looks#*, batch#*#approval ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - !If
                 - HasSlack
@@ -1713,6 +1721,14 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#starts#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: OwnLog
                 Effect: Allow
@@ -3065,6 +3081,14 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#starts#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - Sid: HandOver
                 Effect: Allow
                 Action: dynamodb:UpdateItem
@@ -3489,6 +3513,14 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#starts#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: KeepFailedEvents
                 Effect: Allow
@@ -3653,7 +3685,9 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
-                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ survey#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ survey#*, watch##alert#*#home ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: NoteNeighbours
                 Effect: Allow
                 Action: dynamodb:PutItem
@@ -3672,6 +3706,14 @@ Resources:
                 Resource:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:group/${AWS::StackName}-assume-approver
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:group/${AWS::StackName}-assume-operator
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: OwnLog
                 Effect: Allow
@@ -4209,6 +4251,9 @@ Resources:
                       - approvals#*
                       - history#*
                       - watch#*
+                      - watcher#*
+                      - survey#*
+                      - table
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: ReadApprovals
                 Effect: Allow
@@ -4241,6 +4286,10 @@ Resources:
                 Effect: Allow
                 Action: states:DescribeExecution
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
               - Sid: StartDrill
                 Effect: Allow
                 Action: [ states:ListExecutions, states:StartExecution ]
@@ -4366,7 +4415,16 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: [ stamp#*, approval#*, looks#*, batch#*, approvals##incident#*, incident#*, slack#*, fence#* ]
+                    dynamodb:LeadingKeys:
+                      - stamp#*
+                      - approval#*
+                      - looks#*
+                      - batch#*
+                      - approvals##incident#*
+                      - incident#*
+                      - slack#*
+                      - watch##alert#*
+                      - fence#*
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: KeepPowerCuts
                 Effect: Deny
@@ -4540,6 +4598,14 @@ Resources:
                 Action: cloudwatch:PutMetricAlarm
                 Resource: !Sub arn:${AWS::Partition}:cloudwatch:${AWS::Region}:${AWS::AccountId}:alarm:${AWS::StackName}-self-test-*
                 Condition: { ForAnyValue:StringNotEquals: { cloudwatch:AlarmActions: [ !Ref Topic ] } }
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: ReadVantages
                 Effect: Allow
@@ -4686,6 +4752,14 @@ Resources:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, looks#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - { Sid: WakeExecution, Effect: Allow, Action: states:SendTaskSuccess, Resource: '*' }
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: ReadVantageSecrets
                 Effect: Allow
@@ -4808,6 +4882,14 @@ Resources:
                 Effect: Allow
                 Action: states:StartExecution
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: OwnLog
                 Effect: Allow
@@ -5054,6 +5136,14 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: SendTest, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: KeepFailedEvents
                 Effect: Allow
@@ -5124,7 +5214,7 @@ Resources:
                 Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
               Period: 60
               Stat: Maximum
-          - { Id: 'e1', Expression: 'FILL(m1, 0)', Label: untested, ReturnData: true }
+          - { Id: 'e1', Expression: m1 >= 1, Label: untested, ReturnData: true }
       EvaluationPeriods: 5
       DatapointsToAlarm: 5
       Threshold: 1
@@ -5269,6 +5359,14 @@ Resources:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, looks#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - { Sid: WakeExecution, Effect: Allow, Action: states:SendTaskSuccess, Resource: '*' }
+              - Sid: TakeTurn
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: ReadSlack
                 Effect: Allow

@@ -45,8 +45,18 @@ export class Directory {
     }
   }
 
-  /** Rejects with the error of IAM. */
-  async read(signal: AbortSignal): Promise<Principals> {
+  /**
+   * A common permissions boundary, PowerUserAccess, denies two of these requests. Rejects with any
+   * other error of IAM.
+   */
+  read(signal: AbortSignal): Promise<Principals | 'denied'> {
+    return this.#read(signal).catch((error: unknown) => {
+      if ((error as Error).name.startsWith('AccessDenied')) return 'denied';
+      throw error;
+    });
+  }
+
+  async #read(signal: AbortSignal): Promise<Principals> {
     const { partition, account, stack } = this.#home;
     const options = withSignal(signal);
     const [users, roles, areEmpty] = await Promise.all([

@@ -101,7 +101,7 @@ export class SurveyTable {
         (node) => [node, makeReport()] as const,
       );
       const noted = noteReports(undefined, Object.fromEntries(reports), atMs - agoMs);
-      return { reports: noted, heads: [100, 100], problems: {} };
+      return { reports: noted, heads: [100, 100], problems: [] };
     };
     for (const [name, members] of Map.groupBy(this.fleet, getNoteShard)) {
       this.#put(itemKeys.survey(name), {

@@ -1,17 +1,10 @@
-import { describe, expect, test } from 'vitest';
-import { makeSnapshot, type SnapshotOverrides } from '../../test/support/console.ts';
-import { amber, birch, cedar, makeLease, makeReport, t } from '../../test/support/core.ts';
+import { expect, test } from 'vitest';
+import { amber, t } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import type { Incident, Member } from '../failover/fencing/incident.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { outageStages } from '../watch/outage.ts';
-import {
-  buildIncidentPage,
-  buildIncidentResolution,
-  describePowerOff,
-  listCoveredConcerns,
-} from './incident.ts';
-import { buildNodeViews } from '../problems/nodes.ts';
+import { buildIncidentPage, buildIncidentResolution, describePowerOff } from './incident.ts';
 
 const member = (validator: string, change: Partial<Member> = {}): Member => ({
   validator: validator as ValidatorId,
@@ -69,31 +62,4 @@ test('a power-off names the validators that it stops and that do not move', () =
   const cut = wording('amber');
   expect(describePowerOff('amber', [])).toEqual(cut);
   expect(describePowerOff('amber', ['hub-9'])).toEqual(wording(cut, 'hub-9'));
-});
-
-describe('the page of a lost machine covers', () => {
-  const all = ['down', 'stuck', 'missing a guard'];
-  const elsewhere: Incident = { ...lost, members: [member('hub-8', { node: cedar })] };
-  test.each<[string, Incident[], SnapshotOverrides, string[]]>([
-    ['the outage and the silent guard of a member', [elsewhere, lost], {}, all],
-    ['nothing until it is sent', [{ ...lost, isPaged: false }], { silent: [] }, []],
-    ['only the guard of another validator', [lost], { validator: 'hub-9' }, ['missing a guard']],
-    [
-      'only the guard of a member that has moved',
-      [lost],
-      { lease: makeLease({ holder: birch }) },
-      ['missing a guard'],
-    ],
-    ['no silent guard elsewhere', [lost], { silent: [amber, birch] }, ['down', 'stuck']],
-    [
-      'no guard elsewhere that never reported',
-      [lost],
-      { reports: { [amber]: makeReport() } },
-      ['down', 'stuck'],
-    ],
-  ])('%s', (_, incidents, change, concerns) => {
-    const snapshot = makeSnapshot({ silent: [amber], ...change });
-    const nodes = buildNodeViews(snapshot);
-    expect(listCoveredConcerns(incidents, snapshot, { nodes })).toEqual(concerns);
-  });
 });

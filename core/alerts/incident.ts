@@ -1,16 +1,8 @@
 import type { Notice } from '../approvals/notice.ts';
-import {
-  findMember,
-  isAffected,
-  type Incident,
-  type Member,
-} from '../failover/fencing/incident.ts';
+import type { Incident, Member } from '../failover/fencing/incident.ts';
 import { outageStages } from '../watch/outage.ts';
-import type { Concern } from '../problems/findings.ts';
 import { formatDuration, formatList } from '../format.ts';
 import { describeNeighbours } from '../view/request.ts';
-import type { ValidatorSnapshot } from '../problems/snapshot.ts';
-import type { ValidatorStatus } from '../view/status.ts';
 
 /** What operators read about a lost machine. */
 
@@ -58,25 +50,6 @@ export const buildIncidentResolution = ({
   subject: `Baton: resolved, machine ${name}`,
   message: `Resolved after ${formatDuration(closedMs - openedMs)}: none of the validators that ${name} held is down any longer: ${formatMembers(members)}.`,
 });
-
-/** The concerns of a validator that the pages of these incidents already report. */
-export const listCoveredConcerns = (
-  incidents: readonly Incident[],
-  { validator, lease, reports }: Pick<ValidatorSnapshot, 'validator' | 'lease' | 'reports'>,
-  { nodes }: Pick<ValidatorStatus, 'nodes'>,
-): Concern[] => {
-  const paged = incidents.filter(({ isPaged }) => isPaged);
-  const isMember = paged.some((incident) => {
-    const member = findMember(incident, validator);
-    return member !== undefined && isAffected(member, { lease, report: reports[member.node] });
-  });
-  const lost = paged.flatMap(({ members }) => members.map(({ node }) => node));
-  const areOthersAlive = nodes.every(
-    ({ id, guard }) => lost.includes(id) || (guard !== 'silent' && guard !== 'never reported'),
-  );
-  const concerns: Concern[] = isMember ? ['down', 'stuck'] : [];
-  return lost.length > 0 && areOthersAlive ? [...concerns, 'missing a guard'] : concerns;
-};
 
 /** @param unlisted the validators that sign on the machine, and that the list does not move. */
 export const describePowerOff = (machine: string, unlisted: readonly string[]): string => {

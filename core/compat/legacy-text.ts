@@ -5,6 +5,7 @@ import {
   listDistressTraits,
 } from '../guard/distress-codes.ts';
 import { formatDistress, type Distress } from '../guard/distress.ts';
+import type { GuardFacts } from '../guard/facts.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { nodeId, type NodeId } from '../safety/ids.ts';
 import type { DownKind, NodeReport } from '../safety/report.ts';
@@ -76,6 +77,15 @@ export const reportsFailedUnit = (report: Report): boolean =>
  * its own, because released CLIs reject unknown fields.
  */
 export const noProofPrefix = 'No stop can be proven: ';
+
+export const toStopSetting = ({
+  cause,
+  fix,
+}: NonNullable<GuardFacts['stopObstacle']>): NonNullable<ClientInfo['setting']> => ({
+  state: 'on',
+  sentence: `${noProofPrefix}${cause}.`,
+  fix: `On that machine, ${fix} (docs/operations/machines.md#containers-and-start-scripts).`,
+});
 
 /** Whether a client `setting` explains why the node cannot prove a stop. */
 export const isStopObstacle = (setting: ClientInfo['setting']): boolean =>

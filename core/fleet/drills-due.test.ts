@@ -11,20 +11,17 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { makeSurveyResult } from '../../test/support/survey-reports.ts';
 import { failoverName } from '../failover/execution-names.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import { findDueDrills, type DrillSubject } from './drills-due.ts';
-import type { SurveyResult } from './survey.ts';
 
 const day = 86_400_000;
 const at = (text: string) => epochMs(Date.parse(`2026-03-04T${text}Z`));
 const inWindow = at('03:00:00');
 const id = (name: string): ValidatorId => validatorId.parse(name);
 
-interface Overrides extends Partial<Omit<DrillSubject, 'judgement' | 'config'>> {
-  readonly judgement?: Partial<SurveyResult>;
+interface Overrides extends Partial<Omit<DrillSubject, 'config'>> {
   readonly policy?: Record<string, unknown>;
   readonly nodes?: number;
 }
@@ -33,7 +30,7 @@ const drillPolicy = {
   drill: { everyDays: 30, window: { from: '02:00', to: '04:00' } },
 };
 const subject = (name = 'hub-1', overrides: Overrides = {}): DrillSubject => {
-  const { judgement, policy, nodes, ...rest } = overrides;
+  const { policy, nodes, ...rest } = overrides;
   const config = makeConfig((item) => {
     Object.assign(item, { id: name, policy: { ...drillPolicy, ...policy } });
     if (nodes !== undefined) item['nodes'] = (item['nodes'] as unknown[]).slice(0, nodes);
@@ -43,7 +40,7 @@ const subject = (name = 'hub-1', overrides: Overrides = {}): DrillSubject => {
     lease: makeLease({ validator: id(name) }),
     verdict: 'healthy',
     history: [],
-    judgement: makeSurveyResult({ validator: id(name), ...judgement }),
+    concern: null,
     ...rest,
   };
 };
@@ -182,22 +179,12 @@ describe('the return leg', () => {
 
 describe('no drill starts', () => {
   test.each<[string, Overrides, string]>([
-    ['paused', { judgement: { paused: true } }, wording()],
-    ['two signers', { judgement: { signers: [amber, birch] } }, wording()],
-    [
-      'one that needs an operator',
-      { judgement: { needsPerson: 'term 2 is FENCED' } },
-      wording('term 2 is FENCED'),
-    ],
+    ['one with a problem', { concern: 'stuck' }, wording('stuck')],
     [
       'one that is being moved',
       { lease: makeLease({ term: t(2), phase: 'FENCING' }) },
       wording('term 2', 'FENCING'),
     ],
-    ['one that waits for approval', { judgement: { approvalWaitingSeconds: 1 } }, wording()],
-    ['silent guards', { judgement: { guardsSilent: [amber, birch] } }, wording(amber, birch)],
-    ['a guard that is not armed', { judgement: { guardUnarmed: true } }, wording()],
-    ['no standby', { judgement: { standbyNotReady: true } }, wording()],
     ['a suspicion', { verdict: 'suspect' }, wording()],
     ['a halted chain', { verdict: 'halted' }, wording()],
   ])('next to %s, anywhere in the fleet', (_, overrides, reason) => {

@@ -7,7 +7,7 @@ import type { ExecutionName, NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import { daysSince, type SurveyResult } from './survey.ts';
+import { daysSince } from './survey.ts';
 
 /**
  * Decides which drill to start now, if any. It keeps no state: the lease shows how far a drill has
@@ -21,12 +21,12 @@ import { daysSince, type SurveyResult } from './survey.ts';
  * however often it is started.
  */
 
-/** One validator, as the survey observed it. */
 export interface DrillSubject {
   readonly config: ValidatorConfig;
   readonly lease: Lease;
   readonly verdict: VerdictState;
-  readonly judgement: SurveyResult;
+  /** Its worst problem that rules out a drill. Completes "VALIDATOR is …". */
+  readonly concern: string | null;
   readonly history: readonly { readonly atMs: number }[];
 }
 
@@ -49,19 +49,11 @@ export interface DrillsDue {
 }
 
 /** Returns why this validator's state rules out any drill in the fleet, or null. */
-const findDrillBlocker = ({ lease, verdict, judgement }: DrillSubject): string | null => {
+const findDrillBlocker = ({ lease, verdict, concern }: DrillSubject): string | null => {
+  if (concern !== null) return `is ${concern}`;
   // It may stay jailed for weeks, and loses nothing by another validator's drill.
-  if (verdict === 'inactive' && judgement.signers.length === 0) return null;
-  if (judgement.paused) return 'is paused';
-  if (judgement.signers.length > 0) return 'seems to have two signers';
-  if (judgement.needsPerson !== null) return `needs a person: ${judgement.needsPerson}`;
+  if (verdict === 'inactive') return null;
   if (lease.phase !== 'HELD') return `is being moved: term ${lease.term} is ${lease.phase}`;
-  if (judgement.approvalWaitingSeconds > 0) return 'waits for a person';
-  if (judgement.guardsSilent.length > 0) {
-    return `has silent guards: ${judgement.guardsSilent.join(', ')}`;
-  }
-  if (judgement.guardUnarmed) return 'has a guard that is not armed';
-  if (judgement.standbyNotReady) return 'has no standby that is ready';
   return verdict === 'healthy' ? null : `is ${verdict}`;
 };
 

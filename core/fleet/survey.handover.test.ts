@@ -1,14 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, makeConfig, makeLease, makeReport } from '../../test/support/core.ts';
+import { amber, birch, makeReport } from '../../test/support/core.ts';
 import type { NodeId } from '../safety/ids.ts';
-import { epochMs } from '../safety/time.ts';
 import {
   surveyPollIntervalMs,
-  evaluateValidator,
   findContinuousSigners,
   maxSurveyPolls,
   type ReportSnapshot,
+  findSuspectedSigners,
 } from './survey.ts';
 
 /**
@@ -148,19 +147,7 @@ const pollsFor = (options: HandOver): ReportSnapshot[] => {
 
 const nodes = [amber, birch];
 const signersIn = (polls: readonly ReportSnapshot[]): readonly NodeId[] =>
-  evaluateValidator(
-    {
-      config: makeConfig(),
-      lease: makeLease(),
-      claimRunning: true,
-      polls,
-      quarantined: [],
-      loads: {},
-      open: undefined,
-      history: [],
-    },
-    { paused: false, nowMs: epochMs(0) },
-  ).signers;
+  findSuspectedSigners(nodes, polls);
 
 describe('a handover', () => {
   test('is never mistaken for two signers, in any interleaving with the survey', async () => {

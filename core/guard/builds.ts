@@ -31,6 +31,12 @@ export const findSettingsDigest = (build: string): string => digestPattern.exec(
 /** A reported build for display, without the digest. */
 export const formatBuild = (build: string): string => build.replace(digestPattern, '');
 
+/** Whether a guard with this build in its file would report that one. */
+export const isReportedAs = (build: string, reported: string): boolean => {
+  const name = formatBuild(reported).replace(rangePattern, '').trimEnd();
+  return reported.length < maxBuildLength ? build === name : build.startsWith(name);
+};
+
 /** The first release declares no range, and speaks protocol 1. */
 export const areBuildsCompatible = (builds: readonly string[]): boolean => {
   const bounds = (end: 1 | 2): number[] =>

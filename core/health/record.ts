@@ -122,6 +122,8 @@ const recordFields = z.object({
   /** Since when each vantage has failed to follow the chain, by name. */
   vantagesDown: z.record(z.string(), z.number()).optional(),
   conditions: z.array(trackedCondition),
+  /** When Watch last counted a duty as done. */
+  signedMs: z.number().optional(),
   /** One of `dutySymbols` for each recent duty, oldest first. */
   recent: z.string(),
   duties: z.partialRecord(z.enum(dutyKinds), dutyTotals),

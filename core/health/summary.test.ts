@@ -10,7 +10,7 @@ import {
   type TrackedCondition,
 } from './record.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import { isDutyFinding, listDutyFindings } from '../problems/duty-findings.ts';
+import { listDutyFindings } from '../problems/duty-problems.ts';
 import {
   compareByLevel,
   summarizeHealth,
@@ -200,7 +200,7 @@ describe('the level', () => {
 });
 
 describe('the findings', () => {
-  const duty = { concern: 'in poor duty health', command: null };
+  const duty = { code: 'DutyCondition', command: null };
 
   test('give each condition on one line, and a muted one as a note', () => {
     const conditions = [
@@ -209,7 +209,9 @@ describe('the findings', () => {
       track('VoteLag', 'warning'),
       track('UpgradePlanned', 'info'),
     ];
-    expect(listDutyFindings(summarize({ conditions }, ['LowBalance']), false)).toEqual([
+    expect(
+      listDutyFindings(summarize({ conditions }, ['LowBalance']), { isInactive: false }),
+    ).toMatchObject([
       { ...duty, level: 'note', text: wording('LowBalance') },
       { ...duty, level: 'act', text: wording('It stopped.', 'Check it.') },
       { ...duty, level: 'look', text: wording('VoteLag', 'Check it.') },
@@ -218,19 +220,20 @@ describe('the findings', () => {
   });
 
   test('name a check that cannot run, once', () => {
-    expect(listDutyFindings(summarize(refused), false)).toMatchObject([
-      { level: 'look', text: wording('balance', 'east: HTTP 403') },
+    expect(listDutyFindings(summarize(refused), { isInactive: false })).toMatchObject([
+      { code: 'DutyUnknown', text: wording('balance', 'east: HTTP 403') },
     ]);
     const conditions = [track('HealthUnknown', 'warning')];
-    expect(listDutyFindings(summarize({ ...refused, conditions }), false)).toHaveLength(1);
+    expect(
+      listDutyFindings(summarize({ ...refused, conditions }), { isInactive: false }),
+    ).toHaveLength(1);
   });
 
   test('report an inactive validator even without duty health', () => {
-    expect(listDutyFindings(null, false)).toEqual([]);
-    expect(listDutyFindings(null, true)).toEqual([
+    expect(listDutyFindings(null, { isInactive: false })).toEqual([]);
+    expect(listDutyFindings(null, { isInactive: true })).toEqual([
       {
-        level: 'look',
-        concern: 'inactive',
+        code: 'Inactive',
         text: wording(),
         command: null,
       },
@@ -245,6 +248,10 @@ describe('the findings', () => {
     ['LowBalance', [true, true, false]],
   ])('add that it is inactive only if %s does not explain that', (type, fromDuty) => {
     const conditions = [track('VoteLag', 'warning'), track(type, 'warning')];
-    expect(listDutyFindings(summarize({ conditions }), true).map(isDutyFinding)).toEqual(fromDuty);
+    expect(
+      listDutyFindings(summarize({ conditions }), { isInactive: true }).map(
+        ({ code }) => code === 'DutyCondition',
+      ),
+    ).toEqual(fromDuty);
   });
 });

@@ -1,3 +1,4 @@
+import { maxHandOverMs } from '../watch/excuse.ts';
 import type { Condition, Conditions } from './reading.ts';
 import {
   applyConditions,
@@ -27,12 +28,28 @@ const describeFailing = ({ details, vantages }: ProbeState): Condition => {
   };
 };
 
-const describeHandOver = ({ details }: ProbeState): Condition => ({
-  severity: 'critical',
-  message: `The validator has stopped signing. ${details}\nIt is prepared but not enrolled, so Baton cannot move its key yet.`,
-  action:
-    'During its hand-over this is expected, and ends with its first signature through Baton. At any other time, check the node and its signer now.',
-});
+/** A validator with nodes that is not enrolled yet. `handed-over`: its holder has given up its key. */
+export type Preparation = 'prepared' | 'handed-over';
+
+/** A hand-over stops the client before its guard can report anything, and then waits for the enrolment. */
+const handOverMs: Readonly<Record<Preparation, number>> = {
+  prepared: 2 * 60_000,
+  'handed-over': maxHandOverMs,
+};
+
+const describeHandOver = (
+  { conditions }: HealthRecord,
+  { details, atMs }: ProbeState,
+  preparation: Preparation,
+): Condition => {
+  const sinceMs = conditions.find(({ type }) => type === 'NotSigning')?.sinceMs ?? atMs;
+  return {
+    severity: atMs - sinceMs < handOverMs[preparation] ? 'warning' : 'critical',
+    message: `The validator has stopped signing. ${details}\nIt is prepared but not enrolled, so Baton cannot move its key yet.`,
+    action:
+      'During its hand-over this is expected, and ends with its first signature through Baton. At any other time, check the node and its signer now.',
+  };
+};
 
 const describeHalt = ({ details }: ProbeState): Condition => ({
   severity: 'critical',
@@ -90,8 +107,13 @@ export const applyEarlyWarning = (
 };
 
 /** Only signatures end `NotSigning`, and only new blocks end `ChainHalted`. */
-const toConditions = (record: HealthRecord, probe: ProbeState, isPrepared: boolean): Conditions => {
-  const describe = isPrepared ? describeHandOver : describeFailing;
+const toConditions = (
+  record: HealthRecord,
+  probe: ProbeState,
+  preparation: Preparation | undefined,
+): Conditions => {
+  const describe = (): Condition =>
+    preparation ? describeHandOver(record, probe, preparation) : describeFailing(probe);
   const advancing = { ChainHalted: null, Unobservable: null };
   switch (probe.state) {
     case 'healthy':
@@ -102,7 +124,7 @@ const toConditions = (record: HealthRecord, probe: ProbeState, isPrepared: boole
     case 'failing':
       return {
         ...advancing,
-        NotSigning: { ...describe(probe), forMs: getRelapseDelay(record, probe) },
+        NotSigning: { ...describe(), forMs: getRelapseDelay(record, probe) },
       };
     case 'halted':
       return { ChainHalted: describeHalt(probe), Unobservable: null };
@@ -126,11 +148,11 @@ const updateShadowFailovers = (
 export const applyVerdict = (
   record: HealthRecord,
   probe: ProbeState,
-  { isPrepared = false } = {},
+  preparation?: Preparation,
 ): HealthRecord => {
   const shadowFailovers = updateShadowFailovers(record.shadowFailovers ?? [], probe);
   return {
-    ...applyConditions(record, toConditions(record, probe, isPrepared), probe.atMs),
+    ...applyConditions(record, toConditions(record, probe, preparation), probe.atMs),
     ...(shadowFailovers && { shadowFailovers }),
     probe,
   };

@@ -5,13 +5,17 @@ import { encodeTakeoverWait } from '../guard/takeover-wait.ts';
 import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { durationMs, type DurationMs } from '../safety/time.ts';
-import { updateProblems } from '../alerts/pages.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../view/status.ts';
 
 const viewPaused = (change: SnapshotOverrides): ValidatorStatus => {
   const pause = { by: robin, reason: 'upkeep', atMs: nowMs };
   return buildValidatorStatus(makeSnapshot({ verdict: 'failing', pause, ...change }));
 };
+
+const listPaging = ({ problems }: ValidatorStatus): string[] =>
+  problems
+    .filter(({ severity, expectedUntilMs }) => severity === 'critical' && expectedUntilMs === null)
+    .map(({ code }) => code);
 
 const holder = (change: Partial<NodeReport>): SnapshotOverrides => ({
   reports: {
@@ -60,7 +64,7 @@ test.each<[string, SnapshotOverrides, string]>([
 ])('%s pages during a pause', (_, change, command) => {
   const status = viewPaused(change);
   expect(status.remarks[0]).toMatchObject({ level: 'act', command });
-  expect(updateProblems(status, {}, 9)).toEqual({ 'kept down': { sinceMs: 9 } });
+  expect(listPaging(status)).toEqual(['KeptDown']);
 });
 
 test.each<[string, SnapshotOverrides]>([
@@ -75,11 +79,5 @@ test.each<[string, SnapshotOverrides]>([
   ['a running move', { lease: fencing() }],
   ['a retirement', { lease: fencing({ claim: endClaim }), claimRunning: false }],
 ])('%s does not', (_, change) => {
-  expect(updateProblems(viewPaused(change), {}, 9)).toEqual({});
-});
-
-test('the page closes during the pause, so that the next lockout pages again', () => {
-  const paged = { 'kept down': { sinceMs: 1, page: 'p' } };
-  expect(updateProblems(viewPaused({}), paged, 9)).toEqual(paged);
-  expect(updateProblems(viewPaused({ verdict: 'healthy' }), paged, 9)).toEqual({});
+  expect(listPaging(viewPaused(change))).toEqual([]);
 });

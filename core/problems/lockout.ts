@@ -7,6 +7,7 @@ import type { NodeReport } from '../safety/report.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { checkCouldMove } from './could-move.ts';
 import type { DisplayHealth } from './health.ts';
+import type { Advice } from './kinds.ts';
 import type { NodeView } from './nodes.ts';
 import { getOutlook } from './outlook.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -16,22 +17,13 @@ import type { ValidatorSnapshot } from './snapshot.ts';
  * or a reboot, it outlasts the operator's maintenance, so no pause silences it.
  */
 
-interface Advice {
-  readonly text: string;
-  readonly command: string;
-}
-
 interface Obstacle {
-  readonly code:
-    'Unreadable' | 'RestoredTable' | 'MidMove' | 'NodeUnproven' | 'Relinquished' | 'Refusal';
   readonly text: string;
   /** Set if a new term would not help. */
   readonly command?: string | undefined;
   /** The way out if no new term is possible. */
   readonly lastResort?: Advice | undefined;
 }
-
-export type Lockout = Advice & Pick<Obstacle, 'code'>;
 
 interface Condition {
   readonly health: DisplayHealth;
@@ -46,14 +38,14 @@ const isRefusing = (report: NodeReport): boolean =>
 const getRestartCommand = (validator: string): string =>
   `sudo systemctl restart baton-guard@${validator}.service`;
 
-const afterResume = ({ validator, pause }: ValidatorSnapshot, command: string): string =>
+export const afterResume = ({ validator, pause }: ValidatorSnapshot, command: string): string =>
   pause ? `baton resume ${validator} && ${command}` : command;
 
 const findRefusal = (snapshot: ValidatorSnapshot, { name, current }: NodeView): Obstacle | null => {
   if (!current?.distress || !isRefusing(current)) return null;
   const { validator, lease } = snapshot;
   const text = `The guard of ${name} does not let it sign: ${endWithPeriod(current.distress)}`;
-  const refusal = { code: 'Refusal', text } as const;
+  const refusal = { text } as const;
   const code = parseDistressCode(current);
   if (code === 'FloorHolds' && lease) {
     return { ...refusal, command: afterResume(snapshot, `baton lower-floor ${validator}`) };
@@ -79,7 +71,6 @@ export const findUnproven = (
   // If the previous guard still reports, the one that waits is on a copy of the machine.
   if (guard !== 'silent' || getTakeoverWait(report)?.remainingMs !== null) return null;
   const obstacle = {
-    code: 'NodeUnproven',
     text: `The guard of ${name} has restarted and stays closed, because it cannot rule out a running copy of the machine (NodeUnproven).`,
   } as const;
   if (report?.writer === undefined) return obstacle;
@@ -98,7 +89,7 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
     // A guard must report in the restored table before its node can be fenced.
     if (unproven) return unproven;
     const text = 'No key is released until an operator adopts the restored table.';
-    return { code: 'RestoredTable', text, command: 'baton adopt-table validators.yaml' };
+    return { text, command: 'baton adopt-table validators.yaml' };
   }
   if (config?.custody === 'gate') {
     return nodes.map((node) => findRefusal(snapshot, node)).find(Boolean) ?? null;
@@ -106,18 +97,18 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
   if (config && !lease && readErrors.malformed !== null) {
     if (nodes.some(({ current }) => current?.signing)) return null;
     const text = `No guard opens its gate without the lease: ${endWithPeriod(readErrors.malformed)}`;
-    return { code: 'Unreadable', text, command: `baton doctor ${validator}` };
+    return { text, command: `baton doctor ${validator}` };
   }
   if (!lease || !holder || lease.claim === endClaim) return null;
   if (isMidMove(lease)) {
     // With no standby left, the move can end only on the holder.
     if (unproven && nodes.every(({ guard }) => guard === 'silent')) return unproven;
     const text = `${lease.claim} left term ${lease.term} in ${lease.phase}, which keeps every gate closed.`;
-    return { code: 'MidMove', text };
+    return { text };
   }
   if ((reports[holder.id]?.relinquished?.term ?? 0) >= lease.term) {
     const text = `The guard of ${holder.name} has given up term ${lease.term}, and never signs in it again.`;
-    return { code: 'Relinquished', text };
+    return { text };
   }
   return unproven ?? findRefusal(snapshot, holder);
 };
@@ -139,36 +130,25 @@ const adviseNewTerm = (
     const command = afterResume(snapshot, next ?? `baton doctor ${validator}`);
     return lastResort ?? { text: reason, command };
   }
-  if (getOutlook(resumed, condition)?.isAutomatic !== true) {
+  const outlook = getOutlook(resumed, condition);
+  if (outlook?.isAutomatic !== true) {
     const command = afterResume(snapshot, `baton failover ${validator}`);
-    return { text: 'It needs a failover, and Baton starts none by itself.', command };
+    const reason = outlook?.message ?? 'Baton starts none by itself.';
+    return { text: `It needs a failover. ${reason}`, command };
   }
   const text = 'It needs a failover, which Baton starts when the pause ends.';
   return pause ? { text, command: `baton resume ${validator}` } : null;
 };
 
-/**
- * Without a pause, the page about a validator that is down names most obstacles. It cannot see a
- * guard that may not report, and in mode `watch` it has only the verdict.
- */
-const isPagedAnyway = (
-  { config, lease, pause }: ValidatorSnapshot,
-  { code }: Obstacle,
-): boolean => {
-  if (pause || code === 'NodeUnproven') return false;
-  const isAboutGuard = code === 'Relinquished' || code === 'Refusal';
-  return !(isAboutGuard && config?.policy.mode === 'watch' && lease?.phase === 'HELD');
-};
-
-/** The lockout that needs an operator, and that nothing else reports. */
-export const findLockout = (snapshot: ValidatorSnapshot, condition: Condition): Lockout | null => {
+/** Null if Watch is about to end it. */
+export const findLockout = (snapshot: ValidatorSnapshot, condition: Condition): Advice | null => {
   const { health, nodes } = condition;
   if (health === 'healthy' || health === 'inactive') return null;
   if (snapshot.running.length > 0 || snapshot.readErrors.unreachable) return null;
   const obstacle = findObstacle(snapshot, nodes);
-  if (!obstacle || isPagedAnyway(snapshot, obstacle)) return null;
-  const { code, text, command } = obstacle;
-  if (command !== undefined) return { code, text, command };
+  if (!obstacle) return null;
+  const { text, command } = obstacle;
+  if (command !== undefined) return { text, command };
   const advice = adviseNewTerm(snapshot, condition, obstacle);
-  return advice && { code, text: `${text} ${advice.text}`, command: advice.command };
+  return advice && { text: `${text} ${advice.text}`, command: advice.command };
 };

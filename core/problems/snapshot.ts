@@ -9,7 +9,6 @@ import type { PlacementFacts } from '../failover/placement/placement.ts';
 import type { ReportSnapshot } from '../fleet/survey.ts';
 import type { ReportNotes } from '../guard/report-age.ts';
 import type { StoredHealth } from '../health/stored.ts';
-import type { TrackedObstacle } from './obstacles/obstacle.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId, ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
@@ -17,6 +16,7 @@ import type { Silence } from '../watch/holder-health.ts';
 import type { Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import type { CompanionSnapshot } from '../guard/companions.ts';
+import type { TrackedProblem } from './survey-notes.ts';
 
 /** Everything that was read about one validator. Every view of it is built from this. */
 export interface ValidatorSnapshot extends PlacementFacts {
@@ -52,7 +52,7 @@ export interface ValidatorSnapshot extends PlacementFacts {
   readonly reports: ReportSnapshot;
   readonly companions?: CompanionSnapshot;
   /** As of the last survey. */
-  readonly obstacles?: readonly TrackedObstacle[] | undefined;
+  readonly tracked?: readonly TrackedProblem[] | undefined;
   readonly notes: readonly ReportNotes[];
   /** A height of the holder that predates every live standby's report, or null. */
   readonly head: number | null;

@@ -11,7 +11,6 @@ import {
 } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { dayMs } from '../safety/time.ts';
-import { updateProblems } from '../alerts/pages.ts';
 import { summarizeAway } from './preferred.ts';
 import { buildValidatorStatus } from './status.ts';
 
@@ -37,7 +36,7 @@ describe('a validator with a node on a drained machine', () => {
       { level: 'note', concern: 'short of a standby', command: 'baton drain birch --undo' },
     ]);
     expect(status.couldMove.answer).toBe('no');
-    expect(updateProblems(status, {}, nowMs)).toEqual({});
+    expect(status.problems.map(({ severity }) => severity)).toEqual(['info']);
   });
 
   test('still reports a silent guard on the holder, and on a standby that is not drained', () => {

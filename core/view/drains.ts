@@ -17,7 +17,7 @@ import { getDecisionCommands } from '../approvals/decision.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { BatchId } from '../safety/ids.ts';
 import { dayMs, formatUtc } from '../safety/time.ts';
-import type { StatusFinding } from '../problems/findings.ts';
+import type { ProblemKind } from '../problems/kinds.ts';
 import { endWithPeriod, formatDuration, formatList, pluralize } from '../format.ts';
 import type { MonitoredSnapshot } from './monitored-status.ts';
 import { buildNodeViews } from '../problems/nodes.ts';
@@ -32,7 +32,7 @@ export interface DrainView {
   readonly machines: Drain['machines'];
   /** `unknown` if the list is running and its moves could not be read. */
   readonly state: DrainState | 'unknown';
-  readonly level: StatusFinding['level'];
+  readonly level: ProblemKind['level'];
   readonly headline: string;
   readonly notes: readonly string[];
   readonly by: string;

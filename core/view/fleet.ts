@@ -1,4 +1,4 @@
-import { type Concern, levels } from '../problems/findings.ts';
+import { levels } from '../problems/kinds.ts';
 import type { ValidatorStatus } from './status.ts';
 import { pluralize } from '../format.ts';
 
@@ -54,7 +54,7 @@ export const fleetHeadline = (all: readonly ValidatorStatus[]): string => {
   return attentionSummary === null ? signingSummary : `${signingSummary} ${attentionSummary}`;
 };
 
-export const commonCause = (count: number, chain: string, concern: Concern): string =>
+const commonCause = (count: number, chain: string, concern: string): string =>
   `${count} validators of ${chain} are ${concern}`;
 
 export interface Card {
@@ -63,7 +63,7 @@ export interface Card {
   readonly members: readonly [ValidatorStatus, ...ValidatorStatus[]];
 }
 
-/** This many validators of one chain with the same concern share a card and a page. */
+/** This many validators with the same problem share a card, or a page. */
 export const minGroupSize = 3;
 
 /** Worst first. Each pending request keeps its own card, because each needs its own decision. */

@@ -68,6 +68,7 @@ test('a validator without nodes has a verdict, and nothing that could move', () 
     away: null,
     last: null,
     lastDownMs: null,
+    problems: [],
     remarks: [],
     level: 'calm',
   });

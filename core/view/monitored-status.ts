@@ -3,16 +3,14 @@ import { addNodesCommand } from '../config/monitored.ts';
 import type { Pause } from '../failover/limits/pause.ts';
 import { emptyHealthRecord } from '../health/record.ts';
 import { maxHealthAgeMs, type StoredHealth } from '../health/stored.ts';
+import type { Evaluation } from '../problems/evaluation.ts';
 import { verdictDescriptions } from '../problems/health.ts';
+import { sortProblems } from '../problems/list-problems.ts';
+import { toPauseFinding } from '../problems/pause.ts';
+import { type Finding, toProblem } from '../problems/problem.ts';
 import type { ValidatorId } from '../safety/ids.ts';
-import { listDutyFindings } from '../problems/duty-findings.ts';
+import { listDutyFindings } from '../problems/duty-problems.ts';
 import { summarizeHealth } from '../health/summary.ts';
-import {
-  describePause,
-  sortFindings,
-  type Evaluation,
-  type StatusFinding,
-} from '../problems/findings.ts';
 import { formatDuration } from '../format.ts';
 import { describeHealth } from './signing-status.ts';
 import type { ValidatorSnapshot } from '../problems/snapshot.ts';
@@ -70,15 +68,14 @@ export const buildMonitoredStatus = (
   const record = dutyHealth?.record ?? emptyHealthRecord;
   const duty = config ? summarizeHealth({ config, record }, atMs) : null;
   const command = `baton doctor ${validator}`;
-  const unknown: StatusFinding[] =
-    health === 'unknown'
-      ? [{ level: 'look', concern: 'without duty health', text: healthWhy, command }]
-      : [];
-  const remarks = sortFindings([
+  const unknown: Finding[] =
+    health === 'unknown' ? [{ code: 'DutyUnknown', text: healthWhy, command }] : [];
+  const findings = [
     ...unknown,
-    ...listDutyFindings(duty, health === 'inactive'),
-    ...(pause ? [describePause(validator, pause)] : []),
-  ]);
+    ...listDutyFindings(duty, { isInactive: health === 'inactive', pause }),
+    ...(pause ? [toPauseFinding(validator, pause)] : []),
+  ];
+  const remarks = sortProblems(findings.map((finding) => toProblem(finding, atMs)));
   const reason = prepared ? 'It is prepared, and signs with its own key' : 'It has no nodes';
   const facts = { validator, config: undefined, lease: undefined, outage: undefined };
   return {
@@ -104,6 +101,7 @@ export const buildMonitoredStatus = (
     last: null,
     lastDownMs: null,
     obstacles: [],
+    problems: remarks,
     remarks,
     level: remarks[0]?.level ?? 'calm',
   };

@@ -9,7 +9,9 @@ import {
 } from '../failover/history.ts';
 import { parseEnding } from '../compat/legacy-text.ts';
 import { tryParseJson } from '../parse.ts';
+import type { Evaluation } from '../problems/evaluation.ts';
 import type { DisplayHealth } from '../problems/health.ts';
+import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 import type { Lease } from '../safety/lease.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
@@ -103,6 +105,31 @@ export const describeHealth = (
   if (health === 'suspect' && getOngoingOutage(outage)?.backMs) return `${validator} signs again.`;
   return `${validator} ${healthLabels[health]}.`;
 };
+
+type SeenFacts = HealthFacts & Pick<ValidatorSnapshot, 'dutyHealth'>;
+
+/** With few duties, a verdict stays healthy for minutes after the last signature. */
+export const describeSeenHealth = (
+  facts: SeenFacts,
+  health: DisplayHealth,
+  duty: HealthSummary | null,
+): string => {
+  const isFenced = facts.lease?.phase === 'FENCING' || facts.lease?.phase === 'FENCED';
+  if (health !== 'healthy' || isFenced) return describeHealth(facts, health, duty);
+  const signedMs = facts.dutyHealth?.record.signedMs;
+  return signedMs === undefined
+    ? `${facts.validator} has not been seen to miss a duty.`
+    : `${facts.validator} last signed at ${formatUtc(signedMs)}, as far as Baton has seen.`;
+};
+
+/** The first lines of a message, which may be read long after it was written. */
+export const formatSeenStatus = (
+  facts: SeenFacts,
+  status: Pick<Evaluation, 'health' | 'duty'> & { readonly outage: string | null },
+): string[] => [
+  `${describeSeenHealth(facts, status.health, status.duty)} ${formatWhoMaySign(facts)}`,
+  ...(status.outage === null ? [] : [status.outage]),
+];
 
 /** Since when the validator has been down and how much it missed, or null if it is signing. */
 export const describeOutage = ({ config, outage }: HealthFacts, nowMs: number): string | null => {

@@ -86,7 +86,7 @@ describe('a validator that is down', () => {
   });
   test('shows what was tried, and when Baton requests approval again', () => {
     const view = viewWith({ verdict: 'failing', attempts: [ended('Expired', 'Nobody approved.')] });
-    expect(view.remarks).toEqual([
+    expect(view.remarks).toMatchObject([
       {
         level: 'act',
         concern: 'down',

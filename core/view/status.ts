@@ -1,36 +1,23 @@
+import { reportsNodeFault } from '../compat/legacy-text.ts';
 import { chainLabel } from '../config/config.ts';
-import { isPending } from '../approvals/decision.ts';
-import { getHealth } from '../problems/health.ts';
+import { type Evaluation, evaluateSnapshot } from '../problems/evaluation.ts';
+import type { Level } from '../problems/kinds.ts';
+import { listProblems, selectShown } from '../problems/list-problems.ts';
+import type { Sightings } from '../problems/obstacles/obstacle.ts';
+import type { Problem } from '../problems/problem.ts';
 import type { Phase } from '../safety/lease.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { Observation } from '../watch/verdict.ts';
-import { listCompanionFindings } from '../problems/companion-findings.ts';
-import { checkCouldMove } from '../problems/could-move.ts';
 import { getMoveDowntimeMs } from './downtime.ts';
-import { listDutyFindings } from '../problems/duty-findings.ts';
-import { describeInactive, summarizeHealth } from '../health/summary.ts';
-import { buildNodeViews } from '../problems/nodes.ts';
-import {
-  applyObstacles,
-  listObstacleFindings,
-  listObstacles,
-  type ObstacleView,
-} from '../problems/obstacles.ts';
-import { describePendingRequest } from '../problems/pending-request.ts';
+import { applyObstacles, type ObstacleView, listObstacles } from './obstacles.ts';
 import { findAway, type Away } from './preferred.ts';
-import {
-  type Evaluation,
-  type Level,
-  type StatusFinding,
-  listFindings,
-  sortFindings,
-} from '../problems/findings.ts';
 import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 import {
   describeHealth,
   describeOutage,
   describeSigner,
   formatWhoMaySign,
+  describeSeenHealth,
 } from './signing-status.ts';
 
 /**
@@ -64,44 +51,36 @@ export interface ValidatorStatus extends Evaluation {
   /** Each is among the remarks too. */
   readonly obstacles: readonly ObstacleView[];
   /** Worst first. */
-  readonly remarks: readonly StatusFinding[];
+  readonly problems: readonly Problem[];
+  /** Those that a view shows. */
+  readonly remarks: readonly Problem[];
   readonly level: Level;
 }
 
-export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStatus => {
-  const { validator, config, lease, open, running, atMs } = snapshot;
-  const { health, healthWhy } = getHealth(snapshot);
-  const record = snapshot.dutyHealth?.record;
-  const duty = config && record ? summarizeHealth({ config, record }, atMs) : null;
-  const nodes = buildNodeViews(snapshot);
-  const isWaiting = open && isPending(open, atMs) && running.includes(open.execution);
-  const waits = isWaiting ? describePendingRequest(snapshot, open, atMs) : null;
-  const evaluation = {
-    health,
-    healthWhy:
-      health === 'inactive' ? `It is ${describeInactive(duty)}, and has no duties.` : healthWhy,
-    duty,
-    nodes,
-    waits,
-    couldMove: checkCouldMove(snapshot, health, nodes),
-  };
-  const obstacles = listObstacles(snapshot);
-  const findings = sortFindings([
-    ...listFindings(snapshot, evaluation),
-    ...listObstacleFindings(obstacles),
-    ...listCompanionFindings(snapshot.companions ?? {}, nodes),
-    ...listDutyFindings(duty, health === 'inactive'),
-  ]);
+/** @param inspected see `listProblems`. */
+export const buildValidatorStatus = (
+  snapshot: ValidatorSnapshot,
+  inspected: Sightings = {},
+): ValidatorStatus => {
+  const { validator, config, lease, running, atMs } = snapshot;
+  const evaluation = evaluateSnapshot(snapshot);
+  const { health, duty, nodes } = evaluation;
+  const problems = listProblems(snapshot, evaluation, inspected);
+  const remarks = selectShown(problems);
+  const holder = nodes.find((node) => node.holder);
+  const isInDoubt =
+    holder?.guard === 'silent' || (holder?.current ? reportsNodeFault(holder.current) : false);
+  const describe = isInDoubt ? describeSeenHealth : describeHealth;
   const [last = null] = snapshot.history.toSorted((a, b) => b.atMs - a.atMs);
   const isUnhealthy = health !== 'healthy' && health !== 'inactive' && health !== 'unknown';
   return {
     ...evaluation,
-    couldMove: applyObstacles(evaluation.couldMove, obstacles),
-    obstacles,
+    couldMove: applyObstacles(evaluation.couldMove, validator, problems),
+    obstacles: listObstacles(validator, problems),
     validator,
     chain: config ? chainLabel(config.chain) : 'not known',
     stage: 'protect',
-    headline: `${describeHealth(snapshot, health, duty)} ${formatWhoMaySign(snapshot)}`,
+    headline: `${describe(snapshot, health, duty)} ${formatWhoMaySign(snapshot)}`,
     signer: describeSigner(snapshot),
     outage: isUnhealthy ? describeOutage(snapshot, atMs) : null,
     checks: isUnhealthy ? (getOngoingOutage(snapshot.outage)?.checks ?? []) : [],
@@ -113,7 +92,8 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
     away: findAway(snapshot, nodes),
     last,
     lastDownMs: last && getMoveDowntimeMs(snapshot, last.execution),
-    remarks: findings,
-    level: findings[0]?.level ?? 'calm',
+    problems,
+    remarks,
+    level: remarks[0]?.level ?? 'calm',
   };
 };

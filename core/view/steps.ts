@@ -73,6 +73,7 @@ const waitStates: readonly string[] = ['AwaitWindow', 'AwaitQuiet', 'AwaitSync',
 const taskStates: readonly string[] = [
   'Assess',
   'RestartHolder',
+  'CheckBeforeAsking',
   'RequestApproval',
   'CheckRelease',
   'TakeTerm',
@@ -127,6 +128,7 @@ const readPasses = (events: readonly HistoryEvent[], nowMs?: number): Pass[] => 
     shown
       // A switchover visits CheckRelease and TakeTerm twice. Only a failure makes that worth showing.
       .filter(({ threw }, index) => threw || !(hasWoken(index) || hasWoken(index - 1)))
+      .filter(({ threw, state }) => threw || state !== 'CheckBeforeAsking')
       .map(({ output, threw, ...step }): Pass => {
         // A Wait state passes on the output of the state before it.
         if (waitStates.includes(step.state)) {

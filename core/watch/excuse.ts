@@ -22,7 +22,7 @@ export interface ExcuseFacts {
 
 /** The next watcher finds a new validator within a minute, and may need another to see its misses. */
 const firstProbesMs = 150_000;
-const maxHandOverMs = 30 * 60_000;
+export const maxHandOverMs = 30 * 60_000;
 const maxRecordAgeMs = 60_000;
 
 export const excuseTexts: Readonly<Record<NonNullable<Outage['excuse']>, string>> = {

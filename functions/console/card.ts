@@ -1,5 +1,5 @@
 import { isCommandLine } from '../../core/approvals/request-lines.ts';
-import { type StatusFinding, runbookByConcern } from '../../core/problems/findings.ts';
+import type { Problem } from '../../core/problems/problem.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html, type Value } from './html.ts';
 import { type Mode, runbookLink } from './links.ts';
@@ -8,10 +8,10 @@ import { pluralize } from '../../core/format.ts';
 
 /** The contents of a card. */
 
-export const renderFinding = (mode: Mode, { text, command: line, concern }: StatusFinding): Html =>
+export const renderFinding = (mode: Mode, { text, command: line, runbook }: Problem): Html =>
   html`<p>${text}</p>
     ${line !== null && html`<p>${command(line)}</p>`}
-    <p class="dim">${runbookLink(mode, runbookByConcern[concern])}</p>`;
+    <p class="dim">${runbookLink(mode, runbook)}</p>`;
 
 /** How long signatures have been missing, and a strip of Watch's latest probes. */
 const renderOutage = ({ outage, checks }: ValidatorStatus): Html => {
@@ -27,17 +27,17 @@ const renderLine = (label: string, content: Value): Html =>
     <dd>${content}</dd>
   </div>`;
 
-const describeNextStep = ({ concern, text, parts }: StatusFinding): string => {
+const describeNextStep = ({ code, text, parts }: Problem): string => {
   if (parts) return parts.next;
-  if (concern === 'failing over') return text;
-  return concern === 'missing signatures'
+  if (code === 'Moving') return text;
+  return code === 'MissingSignatures'
     ? 'Baton keeps probing, and applies the policy if the validator goes down.'
     : 'Baton does not fix this by itself.';
 };
 
-const renderAction = ({ concern, command: line }: StatusFinding): Html | string => {
+const renderAction = ({ code, command: line }: Problem): Html | string => {
   if (line === null) return 'Follow the runbook.';
-  const lead = concern === 'failing over' ? 'Nothing yet. To follow it:' : 'To act now, run:';
+  const lead = code === 'Moving' ? 'Nothing yet. To follow it:' : 'To act now, run:';
   return html`<p>${lead}</p>
     <p>${command(line)}</p>`;
 };
@@ -47,7 +47,7 @@ export const renderIncident = (mode: Mode, row: ValidatorStatus): Html | null =>
   const { waits, remarks } = row;
   const [finding] = remarks;
   if (!finding) return null;
-  const isOwnText = !finding.parts && finding.concern !== 'failing over';
+  const isOwnText = !finding.parts && finding.code !== 'Moving';
   const happened = isOwnText ? finding.text : finding.parts?.happened || row.healthWhy;
   const lines = waits
     ? [
@@ -74,5 +74,5 @@ export const renderIncident = (mode: Mode, row: ValidatorStatus): Html | null =>
         renderLine('What you must do', renderAction(finding)),
       ];
   return html`<dl class="incident">${lines}</dl>
-    <p class="dim">${runbookLink(mode, runbookByConcern[finding.concern])}</p>`;
+    <p class="dim">${runbookLink(mode, finding.runbook)}</p>`;
 };

@@ -85,6 +85,7 @@ const activityByState: Readonly<Record<string, string>> = {
   RequestApproval: 'Waiting for approval',
   RequestCutApproval: 'Waiting for approval to power off the machine',
   RequestAttestation: 'Waiting for an attestation',
+  CheckBeforeAsking: 'Checking that the key can be released',
   CheckRelease: 'Checking that the key can be released',
   Fence: 'Fencing the old node',
   Reinstate: 'Giving the key back to the holder',

@@ -11,7 +11,7 @@ export const buildFleetView = (
   monitored: readonly MonitoredSnapshot[] = [],
 ): FleetView => {
   const rows = [
-    ...snapshots.map(buildValidatorStatus),
+    ...snapshots.map((snapshot) => buildValidatorStatus(snapshot)),
     ...monitored.map((snapshot) => buildMonitoredStatus(snapshot, options.watchAlive)),
   ];
   const frozen = snapshots[0]?.frozen?.sentence ?? null;

@@ -1,3 +1,4 @@
+import { levels, type Level } from '../../core/problems/kinds.ts';
 import {
   needsAttention,
   getSeverityRank,
@@ -6,7 +7,6 @@ import {
   buildCards,
   type Card,
 } from '../../core/view/fleet.ts';
-import { levels, type Level } from '../../core/problems/findings.ts';
 import { signerLabel } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html } from './html.ts';

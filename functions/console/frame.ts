@@ -1,5 +1,5 @@
+import type { Level } from '../../core/problems/kinds.ts';
 import { formatUtc } from '../../core/safety/time.ts';
-import type { Level } from '../../core/problems/findings.ts';
 import { html, toHtmlString, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { levelSigns } from './parts.ts';

@@ -1,4 +1,4 @@
-import type { Level } from '../../core/problems/findings.ts';
+import type { Level } from '../../core/problems/kinds.ts';
 import { renderFailoverBody } from './failover.ts';
 import { renderFleetBody, getWorstLevel } from './fleet.ts';
 import { renderFrame, renderFramedDocument, type Page, type PageParts } from './frame.ts';

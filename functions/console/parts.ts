@@ -1,8 +1,8 @@
 import { parseCommand } from '../../core/compat/legacy-text.ts';
 import { formatDuration } from '../../core/format.ts';
 import type { CouldMove } from '../../core/problems/could-move.ts';
-import type { Level } from '../../core/problems/findings.ts';
 import type { DisplayHealth } from '../../core/problems/health.ts';
+import type { Level } from '../../core/problems/kinds.ts';
 import { html, type Html } from './html.ts';
 import type { Fact } from '../../core/view/failover.ts';
 

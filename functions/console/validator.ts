@@ -1,6 +1,5 @@
 import { formatUtc } from '../../core/safety/time.ts';
 import { formatAttempt } from '../../core/view/attempt.ts';
-import { isDutyFinding } from '../../core/problems/duty-findings.ts';
 import type { NodeView } from '../../core/problems/nodes.ts';
 import { describeAway, returnCommand } from '../../core/view/preferred.ts';
 import { signerLabel } from '../../core/view/signing-status.ts';
@@ -94,7 +93,7 @@ const renderPreviews = (previews: readonly SimulatedRequest[]): Html =>
 
 /** Duty health has its own section. */
 const renderFindings = (mode: Mode, row: ValidatorStatus): Html | null => {
-  const findings = row.remarks.filter((finding) => !isDutyFinding(finding));
+  const findings = row.remarks.filter(({ code }) => code !== 'DutyCondition');
   return findings.length === 0
     ? null
     : html`<ul class="cards wide top">

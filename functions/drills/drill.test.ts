@@ -1,10 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
-import { amber, birch, makeConfig, makeLease, proof, run, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  makeConfig,
+  makeLease,
+  proof,
+  run,
+  t,
+  v,
+  makeReport,
+} from '../../test/support/core.ts';
 import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { remaining, makeHealthyWorld } from '../../test/support/survey.ts';
+import { remaining, makeHealthyWorld, prepareSurvey } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
 import * as tasks from '../failover/contract.ts';
 import { createHandler } from '../middleware/handler.ts';
@@ -22,8 +32,10 @@ const dueWorld = (policy: Record<string, unknown> = {}): FakeWorld => {
   });
   return world;
 };
-const runDrill = (world: FakeWorld, remainingMs: () => number = remaining) =>
-  world.clock.run(drill({}, world.deps(), never, remainingMs));
+const runDrill = async (world: FakeWorld) => {
+  await prepareSurvey(world);
+  return world.clock.run(drill({}, world.deps(), never, remaining));
+};
 const getNameSuffix = (world: FakeWorld): string =>
   new Date(world.clock.epochMs()).toISOString().slice(0, 10).replaceAll('-', '');
 
@@ -97,13 +109,12 @@ describe('a drill', () => {
 });
 
 describe('nothing is started', () => {
-  test('when no validator has drills configured, and nothing more is read', async () => {
+  test('when no validator has drills configured', async () => {
     const world = dueWorld({ drill: undefined });
     expect(await runDrill(world)).toEqual({
       execution: null,
       sentence: wording(),
     });
-    expect(world.clock.monotonicMs()).toBe(0);
   });
   test.each<[string, (world: FakeWorld) => unknown]>([
     [
@@ -116,6 +127,10 @@ describe('nothing is started', () => {
     ],
     ['while paused', (world) => void (world.paused = { by: 'kim', reason: 'Upgrade.', atMs: 1 })],
     ['with a silent guard', (world) => void world.silent.add(birch)],
+    [
+      'with a guard that is not armed',
+      (world) => world.reports.set(amber, makeReport({ armed: false })),
+    ],
     ['when something gives no answer', (world) => void world.down.add('history')],
     ['when an item is broken', (world) => void world.broken.add('approvals')],
     [
@@ -134,9 +149,10 @@ describe('nothing is started', () => {
     expect(await runDrill(world)).toEqual({ execution: null, sentence: wording() });
     expect(world.started).toEqual([]);
   });
-  test('when there was no time to poll the guards', async () => {
+  test('when no survey has seen the guards', async () => {
     const world = dueWorld();
-    expect(await runDrill(world, () => 14_999)).toEqual({
+    await world.recordRound();
+    expect(await world.clock.run(drill({}, world.deps(), never, remaining))).toEqual({
       execution: null,
       sentence: wording('hub-1'),
     });
@@ -157,6 +173,7 @@ test('the handler accepts the scheduled event', async () => {
     drill,
     toFactories(world.deps()),
   );
+  await prepareSurvey(world);
   const context = { getRemainingTimeInMillis: () => 60_000 } as never;
   expect(await world.clock.run(handler({}, context))).toMatchObject({
     execution: `hub-1.t1.drill-there-${getNameSuffix(world)}`,

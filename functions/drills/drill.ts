@@ -1,33 +1,36 @@
-import type { ExcludedNodes } from '../../core/drain/record.ts';
+import { selectCounted } from '../../core/alerts/survey-totals.ts';
 import { findDueDrills, type DrillSubject, type DrillStart } from '../../core/fleet/drills-due.ts';
-import { type EpochMs, durationMs } from '../../core/safety/time.ts';
-import { readFreeze } from '../queries/breaker.ts';
-import { readValidator, type Reading } from '../queries/reading.ts';
-import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import type { ProblemCode } from '../../core/problems/kinds.ts';
+import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
+import { buildValidatorStatus } from '../../core/view/status.ts';
 import { drill as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import {
-  evaluateReading,
-  pollGuards,
-  maxConcurrentValidators,
-  type SurveyDeps,
-} from '../survey/survey-read.ts';
+import { type SnapshotSources, readSnapshots } from '../queries/snapshot.ts';
+import { maxConcurrentValidators } from '../survey/survey-read.ts';
 
 /**
  * How many candidate drills to try. A candidate is skipped if its execution name was used before.
  */
 const maxCandidates = 20;
-/** Time reserved after the last poll for starting a drill. */
-const spareMs = durationMs(10_000);
 
-const toDrillInput = (reading: Reading, nowMs: EpochMs, drains: ExcludedNodes): DrillSubject[] => {
-  const { config, lease, verdict, history } = reading;
-  const assessment = evaluateReading(reading, nowMs, drains);
-  return config && lease && assessment
-    ? [{ config, lease, verdict, judgement: assessment, history }]
-    : [];
+/** These rule out a drill, and so does whatever an alarm counts. */
+const blockingCodes: readonly ProblemCode[] = ['Paused', 'AwaitingAnswer', 'TableRestored'];
+
+/** Empty unless Watch and Survey have just seen the validator and all of its guards. */
+const toDrillSubject = (snapshot: ValidatorSnapshot): DrillSubject[] => {
+  const { config, lease, history } = snapshot;
+  const { problems, health, nodes } = buildValidatorStatus(snapshot);
+  const isKnown = health !== 'unknown' && nodes.every(({ guard }) => guard !== 'unknown');
+  if (!config || !lease || !isKnown) return [];
+  const blockers = [
+    ...problems.filter(({ code }) => blockingCodes.includes(code)),
+    ...selectCounted(problems),
+  ];
+  const twoGates = problems.find(({ code }) => code === 'TwoGates');
+  const { concern = null } = twoGates ?? (health === 'inactive' ? undefined : blockers[0]) ?? {};
+  return [{ config, lease, verdict: health, concern, history }];
 };
 
 const startDrill = (
@@ -49,32 +52,31 @@ const startDrill = (
  * Starts at most one drill, and only if nothing else is running, awaiting approval or in need of
  * attention. A drill goes through Assess, approval and fencing like any other plan.
  */
-export const drill: Task<typeof contract, SurveyDeps> = async (_, deps, signal, remainingMs) => {
+export const drill: Task<typeof contract, keyof SnapshotSources> = async (_, deps, signal) => {
   const { clock, records, workflow } = deps;
-  const frozen = await readFreeze(deps, signal);
-  if (frozen) return { execution: null, sentence: frozen.sentence };
-  const fleet = await records.readFleet(signal);
-  const readings = await mapConcurrently(fleet, maxConcurrentValidators, (validator) =>
-    readValidator(deps, { validator, vantage: 'home' }, signal),
+  const validators = await records.readFleet(signal);
+  const concurrency = maxConcurrentValidators;
+  const { all, frozen, drainRecord, excluded } = await readSnapshots(
+    deps,
+    { validators, concurrency },
+    signal,
   );
-  if (!readings.some(({ config }) => config?.policy.drill)) {
+  if (frozen) return { execution: null, sentence: frozen.sentence };
+  if (!all.some(({ config }) => config?.policy.drill)) {
     return { execution: null, sentence: 'No validator has scheduled drills.' };
   }
-  await pollGuards(deps, { readings, remainingMs, spareMs }, signal);
-  const drains = await records.drains.readExcluded(signal);
-  const nowMs = clock.epochMs();
-  const observed = readings.flatMap((reading) => toDrillInput(reading, nowMs, drains));
-  const unobserved = fleet.filter(
+  const observed = drainRecord ? all.flatMap(toDrillSubject) : [];
+  const unobserved = validators.filter(
     (validator) => !observed.some(({ config }) => config.id === validator),
   );
-  // Listed last, to include executions that started while the guards were being polled.
+  // Listed last, to include executions that started during those reads.
   const running = (await workflow.list({ running: true }, signal)).map(({ name }) => name);
   const { starts, sentence } = findDueDrills({
     seen: observed,
     unseen: unobserved,
     running,
-    drains,
-    nowMs,
+    drains: excluded,
+    nowMs: clock.epochMs(),
   });
   for (const planned of starts.slice(0, maxCandidates)) {
     if (await startDrill(deps, planned, signal)) {
@@ -96,5 +98,7 @@ export const handler = createHandler({ name: 'Drill', ...contract }, drill, {
   lease: make.lease,
   approvals: make.approvals,
   workflow: make.workflow,
+  tableCheck: make.tableCheck,
+  watchShards: make.watchShards,
   metrics: make.metrics,
 });

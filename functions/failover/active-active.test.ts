@@ -11,7 +11,7 @@ import {
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
-import { getMetric, runSurvey } from '../../test/support/survey.ts';
+import { getMetric, runSurvey, prepareSurvey } from '../../test/support/survey.ts';
 import { startOnAlarm } from '../watch/start-on-alarm.ts';
 import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
@@ -119,6 +119,7 @@ test('Survey reports which member is down', async () => {
     birch,
     makeReport({ node: birch, signing: true, distress: 'ArbiterSilent: no answer' }),
   );
+  await prepareSurvey(world);
   await runSurvey(world);
   expect(getMetric(world, 'GuardsSilent')).toBe(1);
   expect(getMetric(world, 'NeedsPerson')).toBe(1);

@@ -37,7 +37,7 @@ const loseAmber = (fence: (world: FakeWorld) => void) => {
       const nextMinute = clock.sleep(durationMs(60_000));
       const report = await deps.records.readReport(v, amber);
       reports = noteReports(reports, { [amber]: report }, clock.epochMs());
-      await world.records.journal.writeSurvey(new Map([[v, { reports, heads: [], problems: {} }]]));
+      await world.records.journal.writeSurvey(new Map([[v, { reports, heads: [], problems: [] }]]));
       await call(world, rejoinSweep, { sweep: true }, deps);
       await clock.run(nextMinute);
     }

@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import { TopicPace } from '../../adapters/aws/messaging/pace.ts';
 import { AlertTests } from '../../adapters/aws/stores/alert-test.ts';
 import { Approvals } from '../../adapters/aws/stores/approvals.ts';
 import { BatchReads } from '../../adapters/aws/stores/batch.ts';
@@ -186,7 +187,12 @@ export const taskCanceller = (): TaskCanceller =>
   new TaskCanceller(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
 export const runbooks = (): string => readEnv('BATON_RUNBOOKS_URL');
 export const notify = (): Notify =>
-  new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC'), runbooksUrl: runbooks() });
+  new Notify({
+    client: clients.sns(),
+    topic: readEnv('BATON_TOPIC'),
+    runbooksUrl: runbooks(),
+    pace: new TopicPace(table(), clock()),
+  });
 let cachedSlackParameter: SlackParameter | undefined;
 export const slackSettings = (): SlackParameter =>
   (cachedSlackParameter ??= new SlackParameter({

@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { PendingOrders } from '../../core/failover/fencing/power-order.ts';
 import { getActivePause, type Pause } from '../../core/failover/limits/pause.ts';
 import type { PlacementFacts } from '../../core/failover/placement/placement.ts';
-import type { ReportMarks, ReportSnapshot } from '../../core/fleet/survey.ts';
+import type { ReportSnapshot } from '../../core/fleet/survey.ts';
 import { deriveVerdict, type StoredHealth } from '../../core/health/stored.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
@@ -35,9 +35,6 @@ export interface Reading extends Pick<PlacementFacts, 'loads'> {
   /** Watch's last verdict. */
   readonly verdict: VerdictState;
   readonly dutyHealth: StoredHealth | undefined;
-  /** Watch has paged about this outage. */
-  readonly paged: boolean;
-  readonly before: ReportMarks | undefined;
   readonly polls: ReportSnapshot[];
   /** Nodes that were fenced and have not rejoined. */
   readonly quarantined: readonly NodeId[];
@@ -120,7 +117,6 @@ export const readValidator = async (
   options: {
     readonly validator: ValidatorId;
     readonly vantage: string;
-    readonly before?: ReportMarks | undefined;
   },
   signal: AbortSignal,
 ): Promise<Reading> => {
@@ -161,9 +157,7 @@ export const readValidator = async (
     history: history ?? [],
     verdict: deriveVerdict(watch?.state, dutyHealth, atMs),
     dutyHealth,
-    paged: watch?.paged ?? false,
     atMs,
-    before: options.before,
     polls: state?.unknown.reports ? [] : [state?.reports ?? {}],
     // `readErrors` reports a failed read, which must not show as a quarantine too.
     quarantined: state && !state.unknown.quarantined ? state.quarantined : [],

@@ -176,7 +176,7 @@ export const buildSnapshot = async (
     reports: reading.polls[0] ?? {},
     companions: await readCompanions(sources, reading.polls[0] ?? {}, signal),
     notes: [note?.reports, outage?.reports].filter((reports) => reports !== undefined),
-    obstacles: note?.obstacles,
+    tracked: note?.problems,
     head: note?.heads[1] ?? null,
     atMs: reading.atMs,
   };

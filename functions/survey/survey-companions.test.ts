@@ -76,7 +76,7 @@ test('a failing companion changes neither the health nor the readiness of any no
   await setState(amber, down);
   await setState(birch, { ...stopped, isRunning: true, problem: 'not-stopping' });
   const { remarks, ...after } = await readStatus();
-  expect({ ...after, remarks: [] }).toEqual({ ...before, level: 'act' });
+  expect({ ...after, problems: [], remarks: [] }).toEqual({ ...before, level: 'act' });
   expect(remarks.map(({ level }) => level)).toEqual(['act', 'look']);
 });
 

@@ -79,6 +79,7 @@ describe('read errors', () => {
   });
   test('reports that become unreadable during polling are not a finding', async () => {
     const world = makeHealthyWorld();
+    world.reports.set(birch, makeReport({ node: birch }));
     const work = runSurvey(world);
     await world.clock.sleep(durationMs(1_000)).then(() => world.down.add('reports'));
     expect((await work).sentence).toEqual(wording(v));
@@ -108,7 +109,7 @@ describe('read errors', () => {
     world.broken.add(itemKeys.pause('hub-3'));
     world.down.add(itemKeys.pause('hub-4'));
     const { sentence } = await runSurvey(world, deps);
-    expect(sentence.match(/(?<= )hub-\d+/g)).toEqual(['hub-3', 'hub-4']);
+    expect(sentence.match(/(?<= )hub-\d+/g)).toEqual(['hub-4', 'hub-3']);
     expect(
       ['Validators', 'NeedsPerson', 'SurveyDone'].map((name) => getMetric(world, name)),
     ).toEqual([30, 1, 0]);
@@ -156,21 +157,22 @@ describe('a large fleet', () => {
       'LeaseTerm/hub-49 1',
     ]);
   });
-  test('is reported as not seen if time runs out', async () => {
+  test('is polled only while there is time, and a second open gate then stays undecided', async () => {
     const world = makeHealthyWorld();
-    expect((await runSurvey(world, world.deps(), () => 9_999)).sentence).toEqual(wording('hub-1'));
-    expect([world.clock.monotonicMs(), getMetric(world, 'SurveyDone')]).toEqual([0, 0]);
-  });
-  test('is polled only while there is time, and validators with too few polls are not reported on', async () => {
-    const world = makeHealthyWorld();
-    world.silent = new Set([birch]);
+    world.reports.set(birch, makeReport({ node: birch }));
     await runSurvey(world, world.deps(), () => 40_000 - world.clock.monotonicMs());
-    expect(world.clock.monotonicMs()).toBe(24_000);
-    expect([getMetric(world, 'GuardsSilent'), getMetric(world, 'SurveyDone')]).toEqual([0, 0]);
-    const longer = makeHealthyWorld();
-    longer.silent = new Set([birch]);
-    await runSurvey(longer, longer.deps(), () => 60_000 - longer.clock.monotonicMs());
-    expect(longer.clock.monotonicMs()).toBe(36_000);
-    expect([getMetric(longer, 'GuardsSilent'), getMetric(longer, 'SurveyDone')]).toEqual([1, 1]);
+    expect([world.clock.monotonicMs(), getMetric(world, 'SurveyDone')]).toEqual([24_000, 0]);
   });
 });
+
+test.each(['readSurvey', 'writeSurvey'] as const)(
+  'a survey whose %s fails is incomplete, and still finds two signers',
+  async (method) => {
+    const world = makeHealthyWorld();
+    world.reports.set(birch, makeReport({ node: birch }));
+    const deps = world.deps();
+    deps.records.journal[method] = () => Promise.reject(new Error('no answer'));
+    await runSurvey(world, deps);
+    expect(['SurveyDone', 'TwoSigners'].map((name) => getMetric(world, name))).toEqual([0, 1]);
+  },
+);

@@ -77,11 +77,15 @@ export class Inspector {
     return checkCustodyKey(keys.keyId, await this.#keyState);
   }
 
-  async #checkApprovers({ config }: LeasedSnapshot, hadQuorum: boolean): Promise<ApproverCheck> {
+  async #checkApprovers(
+    { config }: LeasedSnapshot,
+    hadQuorum: boolean,
+  ): Promise<ApproverCheck | 'denied'> {
     const { mode, approvers, quorum } = config.policy;
     const needsApproval = mode === 'auto' && this.#deps.settings.approvalRequired;
     if (approvers.length === 0 && !needsApproval) return { sightings: [], hadQuorum: false };
     const principals = await (this.#principals ??= this.#deps.directory.read(this.#limitShared()));
+    if (principals === 'denied') return principals;
     const key = JSON.stringify([approvers, quorum, hadQuorum]);
     const check =
       this.#approverChecks.get(key) ?? checkApprovers(config.policy, principals, hadQuorum);
@@ -125,16 +129,22 @@ export class Inspector {
     };
   }
 
-  async inspect(snapshot: ValidatorSnapshot, hadQuorumBefore: boolean): Promise<Inspection> {
-    let hadQuorum = hadQuorumBefore;
+  async inspect(
+    snapshot: ValidatorSnapshot,
+    known: { readonly hadQuorum: boolean; readonly readsIam: boolean },
+  ): Promise<Inspection> {
+    let { hadQuorum } = known;
     const checks: Checks = {};
     if (snapshot.config?.kmsKey === undefined) checks['the custody key'] = this.#checkKey();
-    if (isLeased(snapshot)) {
+    if (isLeased(snapshot) && known.readsIam) {
       checks['the approvers'] = this.#checkApprovers(snapshot, hadQuorum).then((check) => {
+        if (check === 'denied') return { ApproversUnchecked: [{}], NoApprover: [] };
         hadQuorum = check.hadQuorum;
-        return { NoApprover: check.sightings };
+        return { ApproversUnchecked: [], NoApprover: check.sightings };
       });
-      if (canJudgeNodes(snapshot)) Object.assign(checks, this.#checkNodes(snapshot));
+    }
+    if (isLeased(snapshot) && canJudgeNodes(snapshot)) {
+      Object.assign(checks, this.#checkNodes(snapshot));
     }
     checks['the clients'] = this.inspectClients(snapshot);
     const sightings = await collect(checks);

@@ -58,7 +58,7 @@ test.each([2, 4, 8, 16])('%i shards write the same metrics as one', async (shard
   expect(sharded.measured.figures.toSorted()).toEqual(single.measured.figures.toSorted());
   expect(
     ['SurveyDone', 'NeedsPerson', 'StandbysNotReady'].map((name) => getMetric(sharded, name)),
-  ).toEqual([1, 1, 6]);
+  ).toEqual([1, 1, 7]);
 });
 
 test('a silent shard leaves the survey incomplete, and its findings stand', async () => {

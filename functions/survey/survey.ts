@@ -1,23 +1,32 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { formatSurveySummary, computeTotals } from '../../core/alerts/survey-totals.ts';
-import { selectShard } from '../../core/fleet/survey-shards.ts';
+import {
+  formatSurveySummary,
+  computeTotals,
+  countUnready,
+} from '../../core/alerts/survey-totals.ts';
+import { selectShard, type SurveyShard } from '../../core/fleet/survey-shards.ts';
+import type { SurveyNote } from '../../core/problems/survey-notes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { endWithPeriod } from '../../core/format.ts';
-import { readFleetFacts } from '../queries/snapshot.ts';
+import type { SenderDeps } from '../alerts/send-alert.ts';
+import type { Deps } from '../middleware/deps.ts';
+import type { Reading } from '../queries/reading.ts';
+import { readFleetFacts, type FleetFacts } from '../queries/snapshot.ts';
 import { survey as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { sendAndRecord } from './survey-alerts.ts';
 import { surveyDutyHealth } from './survey-health.ts';
-import { countUnready, type ObstacleDeps } from './survey-obstacles.ts';
-import { recordAndPage } from './survey-pages.ts';
+import type { InspectDeps } from './survey-inspect.ts';
+import { type Surveyed, surveyProblems } from './survey-problems.ts';
 import {
   freezeOnTwoSigners,
-  evaluateReading,
   pollGuards,
   emitValidatorMetrics,
   readAll,
-  validatorsPerBatch,
   type SurveyDeps,
+  needsAnotherPoll,
+  listTwoSigners,
 } from './survey-read.ts';
 import {
   emitTotals,
@@ -32,21 +41,63 @@ import { readAlertTestAge, readFenceTotals } from './survey-tests.ts';
 const spareMs = durationMs(5_000);
 /** Polling may outlast the minute, but the notes must be stored before the next survey reads them. */
 const maxPagingMs = 50_000;
+/** Of that, the time reserved for storing them. */
+const storeMs = 4_000;
+
+type SurveyNeed =
+  | SurveyDeps
+  | InspectDeps
+  | keyof SenderDeps
+  | 'metrics'
+  | 'alertTests'
+  | 'validatorsMeasured'
+  | 'watchShards';
+
+interface Report {
+  readonly surveyed: readonly Surveyed[];
+  /** Null if the notes could not be read or stored. */
+  readonly stored: ReadonlyMap<string, SurveyNote> | null;
+  readonly error: string;
+}
+
+/** Never rejects, so that the check for two signers goes on. */
+const reportProblems = async (
+  deps: Pick<Deps, SurveyNeed>,
+  input: { readings: readonly Reading[]; facts: FleetFacts; position: SurveyShard },
+  signals: { readonly send: AbortSignal; readonly store: AbortSignal },
+): Promise<Report> => {
+  const { notes } = input.facts;
+  let surveyed: Surveyed[] = [];
+  try {
+    surveyed = await surveyProblems(deps, input, signals.send);
+    if (notes === null) return { surveyed, stored: null, error: 'Its notes cannot be read. ' };
+    const stored = await sendAndRecord(deps, { ...input, surveyed, notes }, signals);
+    return { surveyed, stored, error: '' };
+  } catch (error) {
+    const cause = endWithPeriod((error as Error).message);
+    return { surveyed, stored: null, error: `Its notes were not stored: ${cause} ` };
+  }
+};
 
 /**
  * Runs once a minute for each shard: reads the table, checks which guards have reported since the
  * last run, and reports what operators should know. It freezes the fleet if it finds two signers,
  * and otherwise does not affect signing.
  */
-export const survey: Task<
-  typeof contract,
-  SurveyDeps | ObstacleDeps | 'metrics' | 'alertTests' | 'validatorsMeasured' | 'watchShards'
-> = async (input, deps, signal, remainingMs) => {
+export const survey: Task<typeof contract, SurveyNeed> = async (
+  input,
+  deps,
+  signal,
+  remainingMs,
+) => {
   const { clock, metrics, records } = deps;
   const { vantage = 'home', shard = 0, shards = 1 } = input;
   const position = { shard, shards };
   const pagingMs = Math.min(maxPagingMs, Math.max(0, remainingMs() - spareMs));
-  const pagingSignal = AbortSignal.any([signal, clock.timeout(durationMs(pagingMs))]);
+  const limit = (ms: number): AbortSignal =>
+    AbortSignal.any([signal, clock.timeout(durationMs(Math.max(0, ms)))]);
+  const pagingSignal = limit(pagingMs);
+  const signals = { send: limit(pagingMs - storeMs), store: pagingSignal };
   const [fleet, alertTestAge, peers] = await Promise.all([
     records.readFleet(signal),
     readAlertTestAge(deps, signal),
@@ -55,35 +106,29 @@ export const survey: Task<
   const validators = selectShard(fleet, position);
   const facts = await readFleetFacts(deps, validators, signal);
   const { table, frozen, excluded, notes } = facts;
-  const readings = await readAll(
-    deps,
-    { validators, vantage, notes, summaries: peers.summaries },
-    signal,
-  );
-  // The alarms do not depend on these records.
-  const recording = recordAndPage(deps, { readings, facts, position }, pagingSignal).then(
-    (stored) => ({ stored, error: '' }),
-    (error: Error) => ({
-      stored: notes,
-      error: `Its notes were not stored: ${endWithPeriod(error.message)} `,
-    }),
-  );
-  const [recorded, dutyHealth, fenceTotals] = await Promise.all([
-    recording,
+  const readings = await readAll(deps, { validators, vantage, summaries: peers.summaries }, signal);
+  const [report, dutyHealth, fenceTotals] = await Promise.all([
+    reportProblems(deps, { readings, facts, position }, signals),
     surveyDutyHealth(deps, { readings, position, facts }, pagingSignal).catch(
       logAndReturn('Surveying duty health', { totals: {}, message: '' }),
     ),
     readFenceTotals(deps, { readings, excluded }, pagingSignal),
-    pollGuards(deps, { readings, remainingMs, spareMs, concurrency: validatorsPerBatch }, signal),
+    pollGuards(deps, { readings, remainingMs, spareMs }, signal),
     recordNeighbours(deps, { fleet, readings, position }, pagingSignal).catch(
       logAndReturn('Recording which validators share a machine', undefined),
     ),
   ]);
-  const nowMs = clock.epochMs();
-  const evaluations = readings.map((reading) => evaluateReading(reading, nowMs, excluded));
-  const evaluated = evaluations.filter((evaluation) => evaluation !== null);
+  const undecided = new Set(readings.filter(needsAnotherPoll).map(({ validator }) => validator));
+  const results = report.surveyed
+    .filter(({ snapshot }) => !undecided.has(snapshot.validator))
+    .map(({ snapshot, status }) => ({ snapshot, problems: status.problems }));
+  const seen = new Set(results.map(({ snapshot }) => snapshot.validator));
+  const twoSigners = listTwoSigners(readings);
+  const lastNotes = report.stored ?? notes;
   const fleetStatus = {
-    unseen: validators.filter((_, index) => evaluations[index] === null),
+    unseen: validators.filter((validator) => !seen.has(validator)),
+    hasNotes: report.stored !== null,
+    twoSigners,
     alertTestAgeDays: alertTestAge.ageDays,
     table:
       table.next === undefined
@@ -94,10 +139,10 @@ export const survey: Task<
   };
   const totals = {
     ...dutyHealth.totals,
-    ...computeTotals(evaluated, fleetStatus),
+    ...computeTotals(results, fleetStatus),
     AlertTestUnansweredHours: alertTestAge.unansweredHours,
     ...fenceTotals,
-    ...(recorded.stored && { CannotFailOver: countUnready(recorded.stored) }),
+    ...(lastNotes && { CannotFailOver: countUnready(lastNotes) }),
   };
   emitTotals(metrics, { position, totals, peers });
   const measured = new Set(fleet.slice(0, deps.validatorsMeasured));
@@ -105,12 +150,12 @@ export const survey: Task<
     if (measured.has(reading.validator)) emitValidatorMetrics(metrics, reading);
   }
   metrics.flush();
-  await freezeOnTwoSigners(deps, evaluated, signal);
+  await freezeOnTwoSigners(deps, twoSigners, signal);
   await storeSummary(deps, { position, totals, readings }, signal);
   const messages = [
-    recorded.error,
+    report.error,
     formatSilentShards(peers),
-    formatSurveySummary(evaluated, fleetStatus),
+    formatSurveySummary(results, fleetStatus),
     dutyHealth.message,
   ];
   return { validators: validators.length, sentence: messages.join('').slice(0, 2_000) };
@@ -118,6 +163,7 @@ export const survey: Task<
 
 export const handler = createHandler({ name: 'Survey', ...contract }, survey, {
   clock: make.clock,
+  randomHex: make.randomHex,
   records: make.surveyRecords,
   lease: make.fleetLease,
   approvals: make.surveyApprovals,

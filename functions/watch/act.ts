@@ -11,7 +11,6 @@ import type { ReportRef } from '../../core/watch/holder-health.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
-import { readStatusLine } from '../queries/snapshot.ts';
 import { startAutomaticFailover } from './hourly-limit.ts';
 import { findOrOpenIncident } from './incidents/open-incident.ts';
 import { pageOperators } from './incidents/page-operators.ts';
@@ -131,14 +130,14 @@ const sendPage = async (
   options: Round & { outageWrite: Promise<TrackedOutage | null> | null },
   signal: AbortSignal,
 ): Promise<Outcome['page']> => {
+  const { vantage } = options;
   const { config, verdict, details } = options.observed;
   const state = verdict === 'failing' || verdict === 'halted' ? verdict : 'unobservable';
   // The incident of a lost machine has its own page.
   if (await findOrOpenIncident(deps, options, signal)) return { pagedAs: state };
   const outage = (await options.outageWrite)?.record;
   if (!outage) return null;
-  const status = await readStatusLine(deps, { validator: config.id }, signal);
-  const page = await pageOperators(deps, { config, state, details, outage, status }, signal);
+  const page = await pageOperators(deps, { config, state, details, outage, vantage }, signal);
   return page === null ? null : { page, pagedAs: state };
 };
 

@@ -198,6 +198,11 @@ export const notifyHeldBack = async (
     by: held.by === 'freeze' ? 'freeze' : 'limit',
   };
   if (!(await limits.markNotified(scope, { notification, nowMs }, signal))) return;
+  // A freeze is one cause for all chains.
+  const isFirstChain =
+    held.by !== 'freeze' ||
+    (await limits.markNotified(fleetScope, { notification, nowMs }, signal));
+  if (!isFirstChain) return;
   const record = await limits.read(scope, signal);
   const started = listRecentStarts(record, nowMs);
   const { subject, lines } = formatHeldBack(options, {
@@ -205,7 +210,9 @@ export const notifyHeldBack = async (
     max: record?.most ?? started.length,
   });
   if (!(await deps.notify.send({ kind: 'trouble', subject, message: lines.join('\n') }, signal))) {
-    await limits.unmarkNotified(scope, { notification, nowMs }, signal);
+    for (const marked of new Set([scope, fleetScope])) {
+      await limits.unmarkNotified(marked, { notification, nowMs }, signal);
+    }
   }
 };
 

@@ -7,9 +7,8 @@ import {
   type OverloadRecord,
   type ShardLoad,
 } from '../../core/watch/overload.ts';
-import type { Deps } from '../middleware/deps.ts';
+import { type SenderDeps, sendAlert } from '../alerts/send-alert.ts';
 
-type ReporterDeps = Pick<Deps, 'records' | 'clock' | 'notify'>;
 type Load = Omit<ShardLoad, 'shard'>;
 
 interface ReporterOptions {
@@ -21,13 +20,13 @@ interface ReporterOptions {
 
 /** Records the load of one invocation of Watch, and opens and resolves the page about overload. */
 export class OverloadReporter {
-  readonly #deps: ReporterDeps;
+  readonly #deps: SenderDeps;
   readonly #options: ReporterOptions;
   readonly #signal: AbortSignal;
   #recordedOverdue = '';
   #recording: Promise<unknown> | null = null;
 
-  constructor(deps: ReporterDeps, options: ReporterOptions, signal: AbortSignal) {
+  constructor(deps: SenderDeps, options: ReporterOptions, signal: AbortSignal) {
     this.#deps = deps;
     this.#options = options;
     this.#signal = signal;
@@ -63,11 +62,12 @@ export class OverloadReporter {
 
   /** Pages before it records that, because a duplicate page is better than a lost one. */
   async #page(record: OverloadRecord): Promise<void> {
-    const { records, clock, notify } = this.#deps;
+    const { records, clock } = this.#deps;
     const { vantage, isPager } = this.#options;
     const paged = isOverloaded(record, clock.epochMs());
     if (paged === record.paged || !isPager()) return;
-    if (!(await notify.send(buildOverloadNotice(vantage, !paged), this.#signal))) return;
+    const notice = buildOverloadNotice(vantage, !paged);
+    if (!(await sendAlert(this.#deps, { key: notice.page, vantage, notice }, this.#signal))) return;
     await records.updateOverload(vantage, (before) => ({ ...before, paged }), this.#signal);
   }
 }

@@ -4,7 +4,7 @@ import type { RoundCache } from '../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { elapsedMs } from '../../core/safety/time.ts';
-import { decide } from '../../core/reconcile/decide.ts';
+import { decide, type Observed, type Reason } from '../../core/reconcile/decide.ts';
 import { getOngoingOutage, updateOutage } from '../../core/watch/outage.ts';
 import { evaluateSample, verdictStates } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -92,6 +92,16 @@ const startEarly = async (
   return { after: { ...before, episode, requested, unsettled: true }, started };
 };
 
+/**
+ * The misses are expected: a planned move has stopped the holder, or a new holder has the key and may
+ * have to skip an epoch. The execution pages if that takes too long.
+ */
+const isMoveUnderWay = ({ lease, attempts }: Observed, reason: Reason): boolean => {
+  if (reason !== 'Running' || !lease || lease.phase === 'HELD') return false;
+  const isPlanned = attempts.some(({ execution, planned }) => execution === lease.claim && planned);
+  return isPlanned || lease.phase === 'RELEASED';
+};
+
 /** Calls `probe` when it is the validator's turn, with the round that is current by then. */
 export type ProbeInTurn = (
   config: ValidatorConfig,
@@ -160,7 +170,7 @@ export const watchValidator = async (
     const { reason, message } = decision;
     if (reason !== before.reason) logger.info(message, { validator, reason });
     const paused = (observed.paused || observed.excuse !== undefined) && state !== 'healthy';
-    after = { ...after, ...remembered, reason, paused };
+    after = { ...after, ...remembered, reason, paused, isMoving: isMoveUnderWay(observed, reason) };
     // Runs in the background, so that starting a failover does not wait for it.
     outageWrite = trackOutage(deps, { vantage, before, probe, observed, excuseFields }, signal);
     const {
@@ -206,7 +216,9 @@ export const emitRoundMetrics = (
 ): void => {
   if (allShardsAlive) metrics.add('WatchRounds', 1);
   // An operator already knows about a paused validator.
-  const counted = watched.filter(({ paused }) => !paused);
+  const counted = watched.filter(
+    ({ paused, isMoving, state }) => !paused && !(isMoving && state === 'failing'),
+  );
   for (const state of verdictStates) {
     metrics.add(
       fleetMetrics[state],

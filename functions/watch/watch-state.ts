@@ -45,6 +45,8 @@ export interface WatchState extends ProbeHistory {
   readonly paged: boolean;
   /** At the last probe it was unhealthy, and either paused or in a planned outage. */
   readonly paused: boolean;
+  /** A running move explains its misses, so no alarm counts them. */
+  readonly isMoving?: boolean;
   /** The last probe failed entirely, so `state` is stale. */
   readonly probeFailed: boolean;
   /** The execution that this watcher requested, until the journal shows it. */

@@ -2,7 +2,7 @@ import { relative } from 'node:path';
 import ts from 'typescript';
 import type { Plugin } from 'vitest/config';
 import { chainNotSeenPhrase } from '../../core/approvals/statement.ts';
-import { runbookByConcern } from '../../core/problems/findings.ts';
+import { problemKinds } from '../../core/problems/kinds.ts';
 
 /**
  * Rewords every message of the product as it is loaded, by writing common words in capitals.
@@ -15,7 +15,10 @@ const product = /^(core|adapters|chains|functions|guard|cli)\/.*(?<!\.test)\.ts$
 const legacy = 'core/compat/';
 
 /** These read like prose, but are stored or typed. */
-const formats = new Set([...Object.keys(runbookByConcern), chainNotSeenPhrase]);
+const formats = new Set([
+  ...Object.values(problemKinds).map(({ concern }) => concern),
+  chainNotSeenPhrase,
+]);
 
 const words =
   'the|an?|is|are|was|were|be|has|have|not|no|of|to|by|on|at|it|its|that|this|cannot|can|could|may|must|will|would|does|did|with|from|but|so';

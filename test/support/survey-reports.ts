@@ -1,8 +1,8 @@
-import type { SurveyResult, ReportSnapshot } from '../../core/fleet/survey.ts';
+import type { ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { amber, birch, makeReport, v } from './core.ts';
+import { amber, birch, makeReport } from './core.ts';
 
-/** Inputs and results of the survey. They are healthy unless overridden. */
+/** The reports that a survey reads. They are healthy unless overridden. */
 
 /**
  * Reports at this sequence number in which amber signs and birch is ready. A null override omits
@@ -22,16 +22,3 @@ export const makeBothSigning = (
   options: Parameters<typeof makeReports>[1] = {},
 ): ReportSnapshot =>
   makeReports(sequence, { ...options, birch: { signing: true, ...options.birch } });
-
-export const makeSurveyResult = (options: Partial<SurveyResult> = {}): SurveyResult => ({
-  validator: v,
-  paused: false,
-  guardsSilent: [],
-  guardUnarmed: false,
-  standbyNotReady: false,
-  signers: [],
-  needsPerson: null,
-  approvalWaitingSeconds: 0,
-  drillAgeDays: 0,
-  ...options,
-});

@@ -1,5 +1,6 @@
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { validatorId } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { survey } from '../../functions/survey/survey.ts';
 import { robin, v } from './core.ts';
@@ -27,6 +28,14 @@ export const runSurvey = (
   deps: Deps = world.deps(),
   remainingMs: () => number = remaining,
 ) => world.clock.run(survey({}, deps, never, remainingMs));
+/** Lets one survey note the reports, and a minute pass with Watch running. */
+export const prepareSurvey = async (world: FakeWorld): Promise<void> => {
+  await world.recordRound();
+  await runSurvey(world);
+  await world.clock.run(world.clock.sleep(durationMs(60_000)));
+  await world.recordRound();
+  world.measured.figures.length = 0;
+};
 export const getMetric = (world: FakeWorld, name: string): number =>
   Number(
     world.measured.figures.find((figure) => figure.startsWith(`${name} `))?.slice(name.length + 1),

@@ -4,6 +4,7 @@ import { logFailure } from '../../os/failure-log.ts';
 import { getNoticeAttributes, type Notice } from '../../../core/approvals/notice.ts';
 import { toPrintable, toOneLine } from '../../../core/safety/text.ts';
 import { withSignal } from '../signal.ts';
+import type { TopicPace } from './pace.ts';
 
 const maxSubjectLength = 100;
 
@@ -25,8 +26,16 @@ export class Notify {
   readonly #client: SNSClient;
   readonly #topic: string;
   readonly #runbooksUrl: string | undefined;
+  readonly #pace: TopicPace | undefined;
 
-  constructor(options: { client: SNSClient; topic: string; runbooksUrl?: string }) {
+  /** @param options.pace a command, which sends a single message, has none. */
+  constructor(options: {
+    client: SNSClient;
+    topic: string;
+    runbooksUrl?: string;
+    pace?: TopicPace;
+  }) {
+    this.#pace = options.pace;
     this.#client = options.client;
     this.#topic = options.topic;
     this.#runbooksUrl = options.runbooksUrl;
@@ -36,6 +45,7 @@ export class Notify {
   async publish(notice: Notice, signal?: AbortSignal): Promise<void> {
     const { message, runbook } = notice;
     const lines = runbook ? [message, formatRunbookLine(runbook, this.#runbooksUrl)] : [message];
+    await this.#pace?.awaitTurn(notice, signal);
     await this.#client.send(
       new PublishCommand({
         TopicArn: this.#topic,

@@ -13,7 +13,6 @@ import {
   withOneNode,
 } from '../../../test/support/core.ts';
 import { DrainRecords } from './drain-records.ts';
-import { HealthRecords } from './health-records.ts';
 import { Incidents } from './incidents.ts';
 import { KeyClaims } from './key-claims.ts';
 import { MachineRecords } from './machine-records.ts';
@@ -22,6 +21,7 @@ import { MonitoredRecords } from './monitored-records.ts';
 import { PastConfigs } from './past-configs.ts';
 import { createRecords } from './records.ts';
 import { Reservations } from './reservations.ts';
+import { SentAlerts } from './sent-alerts.ts';
 
 /** The stores on an in-memory table, which evaluates their conditions. */
 
@@ -62,7 +62,7 @@ test.each<[string, Write]>([
         version,
       };
       const before = version === 1 ? undefined : { ...after, version: version - 1 };
-      return new HealthRecords(table).writeAlert('jailed', { before, after });
+      return new SentAlerts(table).write({ key: 'jailed', vantage: 'home' }, { before, after });
     },
   ],
   [

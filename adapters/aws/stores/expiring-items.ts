@@ -10,7 +10,7 @@ import { deleteItem, itemKeys, putItem, unreachable, type Table } from './items.
 
 /** What an item belongs to. */
 export type Subject =
-  | { readonly kind: 'request' | 'list' | 'incident' | 'execution'; readonly id: string }
+  | { readonly kind: 'request' | 'list' | 'incident' | 'execution' | 'alert'; readonly id: string }
   | { readonly kind: 'term'; readonly validator: ValidatorId; readonly term: number };
 
 export interface Stamp {
@@ -34,6 +34,8 @@ const subjectPatterns = [
   ['incident', /^approvals##incident#([a-f0-9]{32})$/],
   ['incident', /^incident#([a-f0-9]{32})#reported#/],
   ['execution', /^slack#(.+)$/],
+  // Without its item, an alert that is still open may be repeated once.
+  ['alert', /^watch##alert#(.+)$/],
 ] as const;
 
 const findSubject = (name: string): Subject | undefined => {

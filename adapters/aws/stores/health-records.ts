@@ -1,43 +1,12 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import * as z from 'zod';
-import { severities } from '../../../core/health/reading.ts';
 import { toStoredRecord } from '../../../core/health/record.ts';
 import { storedHealth, type StoredHealth } from '../../../core/health/stored.ts';
 import { parseCompatible } from '../../../core/other-builds.ts';
-import { validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { readIdList } from './config-records.ts';
-import {
-  deleteItem,
-  invalid,
-  itemKeys,
-  putIf,
-  putItem,
-  readItem,
-  readParsed,
-  type Table,
-} from './items.ts';
-import { sameVersion } from './read-modify-write.ts';
+import { deleteItem, invalid, itemKeys, putItem, readItem, type Table } from './items.ts';
 
 const maxInflatedBytes = 1_000_000;
-
-const sentAlert = z.strictObject({
-  /** The last notice. */
-  severity: z.enum(severities),
-  over: z.boolean(),
-  stage: z.number().optional(),
-  /** What the notices of the open alert have reported. See `PlannedAlert`. */
-  news: z.array(z.string()).optional(),
-  /** Null until the first notice has been published. */
-  sentMs: z.number().nullable(),
-  /** A watcher has been publishing a notice since then. */
-  claimedMs: z.number().nullable(),
-  /** Random, because a write that finds exactly its own item counts as done. */
-  claimedBy: z.string().optional(),
-  /** The validators that the alert has covered, over all shards. */
-  validators: z.array(validatorId),
-  version: z.number().int(),
-});
-export type SentAlert = z.infer<typeof sentAlert>;
 
 /** The items of duty health. Only the home vantage's watchers write them. */
 export class HealthRecords {
@@ -79,18 +48,5 @@ export class HealthRecords {
 
   async writeRoster(validators: readonly ValidatorId[], signal?: AbortSignal): Promise<void> {
     await putItem(this.#table, itemKeys.healthRoster(), { validators }, null, signal);
-  }
-
-  readAlert(page: string, signal?: AbortSignal): Promise<SentAlert | undefined> {
-    return readParsed(this.#table, itemKeys.healthAlert(page), sentAlert, signal);
-  }
-
-  /** @returns false if the stored item is no longer `before`. */
-  writeAlert(
-    page: string,
-    { before, after }: { readonly before: SentAlert | undefined; readonly after: SentAlert },
-    signal?: AbortSignal,
-  ): Promise<boolean> {
-    return putIf(this.#table, itemKeys.healthAlert(page), after, sameVersion(before), signal);
   }
 }

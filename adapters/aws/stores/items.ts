@@ -42,6 +42,7 @@ export const itemKeys = {
   node: (validator: string, node: string) => `node#${validator}#${node}`,
   rest: (validator: string, node: string) => `node#${validator}#${node}#table`,
   client: (validator: string, node: string) => `node#${validator}#${node}#client`,
+  facts: (validator: string, node: string) => `node#${validator}#${node}#facts`,
   keyFiles: (validator: string, node: string) => `node#${validator}#${node}#keys`,
   /** These two match `node#*#NODE`, which a node may read, and none of the keys that it may write. */
   identity: (validator: string, node: string) => `node##identity#${validator}#${node}`,
@@ -106,7 +107,9 @@ export const itemKeys = {
   /** Duty health. Only the home vantage's watcher may write keys of this form. */
   health: (validator: string) => `watch#${validator}#health#home`,
   healthRoster: () => 'watch##roster#home',
-  healthAlert: (page: string) => `watch##alert#${page}#home`,
+  sentAlert: (key: string, vantage: string) => `watch##alert#${key}#${vantage}`,
+  /** When the next message of this urgency may be published. */
+  topicLane: (lane: string) => `topic#${lane}`,
   /** The wake-up signal from guards to Watch, shared by all guards. */
   bell: () => 'bell',
   survey: (shard: string) => `survey#${shard}`,
@@ -126,7 +129,7 @@ export const itemKeys = {
 /**
  * Survey uses these items only for metrics and reports, so a read that lags by a second is enough.
  */
-export const surveyMayLag = /^(config|history|quarantine|fence-test|pause|watch)#/;
+export const surveyMayLag = /^(config|history|quarantine|fence-test|pause|watch(?!##alert))#/;
 
 export const toItem = (value: Record<string, unknown>): Item =>
   marshall(value, { removeUndefinedValues: true });
@@ -345,6 +348,7 @@ export const deleteItem = async (
 
 /**
  * One UpdateItem. `what` describes the operation in error messages.
+ * @returns the attributes that `ReturnValues` asks for.
  * @throws ConditionalCheckFailedException, unchanged, if the condition fails. BatonError
  * LeaseUnreachable if the table does not respond.
  */
@@ -353,12 +357,13 @@ export const updateItem = async (
   pk: string,
   update: Omit<UpdateItemCommandInput, 'TableName' | 'Key'>,
   options: { readonly what: string; readonly signal: AbortSignal | undefined },
-): Promise<void> => {
+): Promise<Item | undefined> => {
   try {
-    await client.send(
+    const { Attributes } = await client.send(
       new UpdateItemCommand({ TableName: table, Key: { pk: { S: pk } }, ...update }),
       withSignal(options.signal),
     );
+    return Attributes;
   } catch (cause) {
     throw cause instanceof ConditionalCheckFailedException
       ? cause

@@ -76,7 +76,7 @@ describe("Survey's notes", () => {
   const buildNote = (head: number): SurveyNote => ({
     reports: { atMs: 1, nodes: {} },
     heads: [head],
-    problems: {},
+    problems: [],
   });
   const validators = ['hub-1', 'hub-2', 'hub-7'] as ValidatorId[];
   const notes = new Map(validators.map((validator, index) => [validator, buildNote(index)]));
@@ -84,11 +84,11 @@ describe("Survey's notes", () => {
     {
       pk: 'survey#6',
       notes: [
-        { validator: 'hub-1', ...buildNote(0) },
-        { validator: 'hub-7', ...buildNote(2) },
+        { validator: 'hub-1', ...buildNote(0), problems: {} },
+        { validator: 'hub-7', ...buildNote(2), problems: {} },
       ],
     },
-    { pk: 'survey#1', notes: [{ validator: 'hub-2', ...buildNote(1) }] },
+    { pk: 'survey#1', notes: [{ validator: 'hub-2', ...buildNote(1), problems: {} }] },
   ];
   test('take one write per shard', async () => {
     const { sent, journal, signal } = journalWith({}, {});

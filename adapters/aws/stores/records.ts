@@ -8,6 +8,7 @@ import { Incidents } from './incidents.ts';
 import type { Table } from './items.ts';
 import { Journal } from './journal.ts';
 import { MachineRecords } from './machine-records.ts';
+import { SentAlerts } from './sent-alerts.ts';
 import { ServerRecords } from './server-records.ts';
 import { MonitoredRecords } from './monitored-records.ts';
 import { MoveBatches } from './move-batches.ts';
@@ -32,6 +33,7 @@ export const createRecords = (table: Table) => {
     ...failoverRecords(table),
     ...watchRecords(table),
     health: new HealthRecords(table),
+    sentAlerts: new SentAlerts(table),
     monitored: new MonitoredRecords(table),
     journal: new Journal(table),
     machines: new MachineRecords(table),

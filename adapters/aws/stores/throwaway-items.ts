@@ -82,7 +82,7 @@ export class ThrowawayItems {
     await Promise.all(listItemKeys(validator).map((pk) => deleteItem(this.#table, pk, signal)));
   }
 
-  #updateList(
+  async #updateList(
     action: 'ADD' | 'DELETE',
     validator: ValidatorId,
     signal: AbortSignal | undefined,
@@ -93,6 +93,6 @@ export class ThrowawayItems {
       ExpressionAttributeNames: { '#validators': 'validators' },
       ExpressionAttributeValues: { ':ids': ids },
     };
-    return updateItem(this.#table, listKey, update, { what: 'update', signal });
+    await updateItem(this.#table, listKey, update, { what: 'update', signal });
   }
 }

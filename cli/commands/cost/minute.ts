@@ -1,3 +1,4 @@
+import type { SurveyItem } from '../../../adapters/aws/stores/survey-item.ts';
 import {
   hasNodes,
   type MonitoredConfig,
@@ -5,7 +6,6 @@ import {
 } from '../../../core/config/config.ts';
 import { getPowerConfig, isProviderPower } from '../../../core/config/power.ts';
 import { getNoteShard } from '../../../core/fleet/survey-shards.ts';
-import type { SurveyNote } from '../../../core/problems/survey-notes.ts';
 import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../../core/guard/pace.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { coefficients } from './coefficients.ts';
@@ -47,10 +47,7 @@ export const countNoteShardUnits = (
   unitBytes: number,
 ): number => {
   const atMs = 1_764_000_000_000;
-  const buildNote = ({
-    id,
-    nodes: ownNodes,
-  }: ValidatorConfig): SurveyNote & { validator: string } => ({
+  const buildNote = ({ id, nodes: ownNodes }: ValidatorConfig): SurveyItem['notes'][number] => ({
     validator: id,
     reports: {
       atMs,

@@ -1,6 +1,7 @@
 import { retry } from '../../../adapters/aws/poll.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getFirstHolder } from '../../../core/config/node-names.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import { formatInstallerCommand, type KeyFiles } from '../../../core/guard/key-files.ts';
@@ -21,7 +22,6 @@ import {
 } from './installer.ts';
 import {
   formatRerun,
-  getFirstHolder,
   hasBegunEnrolment,
   listPaths,
   reachHolder,

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readTextFile } from '../../../adapters/os/text-file.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getFirstHolder } from '../../../core/config/node-names.ts';
 import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
 import { quoteForShell } from '../../io/shell.ts';
 import type { Context } from '../../operations/context.ts';
@@ -12,7 +13,6 @@ import { createRecoveryWriter } from '../../operations/seal/recovery-copy.ts';
 import { seal, type SealOptions, loadKey } from '../../operations/seal/seal.ts';
 import { removeKeptKey } from '../../operations/seal/remove-kept-key.ts';
 import {
-  getFirstHolder,
   hasBegunEnrolment,
   Pause,
   readConfig,

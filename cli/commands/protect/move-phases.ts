@@ -1,3 +1,4 @@
+import { getFirstHolder } from '../../../core/config/node-names.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseValidatorFromExecution, isByHand } from '../../../core/failover/execution-names.ts';
 import type { WaitingRecord } from '../../../core/safety/approval.ts';
@@ -11,7 +12,6 @@ import type { Context } from '../../operations/context.ts';
 import { failover, followExecution, toMoveResult } from '../../operations/move/failover.ts';
 import { mayAnswerAlone } from '../../operations/move/offer-answer.ts';
 import {
-  getFirstHolder,
   Pause,
   readConfig,
   reportResult,

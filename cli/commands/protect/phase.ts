@@ -1,4 +1,5 @@
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { getFirstHolder } from '../../../core/config/node-names.ts';
 import { namesOperatorRole } from '../../../core/config/roles.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { KeyFiles } from '../../../core/guard/key-files.ts';
@@ -150,10 +151,6 @@ export const needsSingleOperator = async (
 ): Promise<boolean> =>
   namesOperatorRole(policy.approvers, context.stackReader.stack) &&
   !(await readSingleOperator(context));
-
-/** The node that signed with its own key. A move does not change `holder` in the configuration. */
-export const getFirstHolder = ({ nodes, holder }: ValidatorConfig): NodeConfig =>
-  nodes.find(({ name }) => name === holder) as NodeConfig;
 
 /** A guard searches for the key after its first report, and every 15 s while it finds one. */
 export const searchMs = 60_000;

@@ -1,4 +1,5 @@
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { getFirstHolder } from '../../../core/config/node-names.ts';
 import { BatonError } from '../../../core/errors.ts';
 import {
   describeKeyState,
@@ -13,7 +14,7 @@ import { exitCodes } from '../../io/exit-codes.ts';
 import { quoteForShell } from '../../io/shell.ts';
 import { pollUntil } from '../../operations/nodes/step.ts';
 import { describeRefusal, formatGuardCommand, runHandOver } from './installer.ts';
-import { getFirstHolder, Pause, readKeyFiles, type Setup } from './phase.ts';
+import { Pause, readKeyFiles, type Setup } from './phase.ts';
 
 /** Makes each standby's client run under its guard. One that may have keys of its own is left alone. */
 

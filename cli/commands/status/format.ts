@@ -13,7 +13,6 @@ import {
   needsAttention,
   worstFirst,
 } from '../../../core/view/fleet.ts';
-import { runbookByConcern } from '../../../core/problems/findings.ts';
 import type { MonitoredSnapshot } from '../../../core/view/monitored-status.ts';
 import type { NodeView } from '../../../core/problems/nodes.ts';
 import { formatPendingRequest } from '../../../core/problems/pending-request.ts';
@@ -65,8 +64,8 @@ const formatSummary = ({
     : [
         `  last probes: ${checks.map((check) => checkSymbols[check]).join('')}   (+ signed, x missed)`,
       ]),
-  ...remarks.flatMap(({ text, command, concern }, index) => [
-    ...(waits && concern === 'waiting for an answer' ? formatPendingRequest(waits) : [text]).map(
+  ...remarks.flatMap(({ text, command, code, runbook }, index) => [
+    ...(waits && code === 'AwaitingAnswer' ? formatPendingRequest(waits) : [text]).map(
       (line) => `  ${line}`,
     ),
     ...(command === null
@@ -77,7 +76,7 @@ const formatSummary = ({
           }),
         ]),
     ...(index === 0 && level !== 'note'
-      ? [`    runbook: ${join(runbooksFolder, `${runbookByConcern[concern]}.md`)}`]
+      ? [`    runbook: ${join(runbooksFolder, `${runbook}.md`)}`]
       : []),
   ]),
 ];

@@ -5,7 +5,6 @@ import { getUpcomingMove } from '../../../core/failover/requests/planned-move.ts
 import { describeFences } from '../../../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { runbookByConcern } from '../../../core/problems/findings.ts';
 import { buildMonitoredStatus } from '../../../core/view/monitored-status.ts';
 import type { ValidatorSnapshot } from '../../../core/problems/snapshot.ts';
 import { downSince, countMissed } from '../../../core/view/signing-status.ts';
@@ -64,10 +63,7 @@ const readEntry = async (context: Context, snapshot: ValidatorSnapshot): Promise
 };
 
 const toRemarksJson = ({ remarks }: ValidatorStatus): ValidatorJson['remarks'] =>
-  remarks.map(({ concern, parts: _, ...rest }) => ({
-    ...rest,
-    runbook: runbookByConcern[concern],
-  }));
+  remarks.map(({ level, text, command, runbook }) => ({ level, text, command, runbook }));
 
 const toJson = (
   { snapshot, view, planned, fences }: StatusEntry,

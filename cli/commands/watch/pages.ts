@@ -1,3 +1,4 @@
+import type { Level } from '../../../core/problems/kinds.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
 import {
   compareByLevel,
@@ -6,7 +7,6 @@ import {
   type HealthSummary,
 } from '../../../core/health/summary.ts';
 import type { FleetFilter } from '../../../core/view/failover.ts';
-import type { Level } from '../../../core/problems/findings.ts';
 import { describePause } from '../../../core/problems/pause.ts';
 import { renderDutyHealth } from '../../../functions/console/duty-health.ts';
 import type { Page } from '../../../functions/console/frame.ts';

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { endDryRunCommand } from '../../../core/problems/obstacles/describe.ts';
+import { endDryRunCommand } from '../../../core/problems/obstacles/kinds.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';

@@ -5,7 +5,7 @@ import type { BatchMove } from '../../../core/failover/requests/batch.ts';
 import { maySelfApprove } from '../../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { endWithPeriod, formatList, formatNext, pluralize } from '../../../core/format.ts';
-import { endDryRunCommand } from '../../../core/problems/obstacles/describe.ts';
+import { endDryRunCommand } from '../../../core/problems/obstacles/kinds.ts';
 import type { ListPlan, Obstacle } from './plan.ts';
 
 /** Formats a list of moves for a terminal. */

@@ -1,19 +1,9 @@
 import { expect, test } from 'vitest';
 import { makeSnapshot, nowMs } from '../../../test/support/console.ts';
-import {
-  amber,
-  birch,
-  makeConfig,
-  makeLease,
-  makeReport,
-  robin,
-} from '../../../test/support/core.ts';
+import { amber, birch, makeConfig, makeReport, robin } from '../../../test/support/core.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
-import { evaluateValidator } from '../../fleet/survey.ts';
 import { appendProtocols } from '../../guard/builds.ts';
 import type { NodeReport } from '../../safety/report.ts';
-import { epochMs } from '../../safety/time.ts';
-import { listFindings } from '../../problems/findings.ts';
 import { toValidatorState } from '../../problems/nodes.ts';
 import type { ValidatorSnapshot } from '../../problems/snapshot.ts';
 import { buildValidatorStatus } from '../../view/status.ts';
@@ -66,7 +56,7 @@ test.each([null, 'SessionKeysMissing: x'])(
   (distress) => {
     const pause = { by: robin, reason: 'Maintenance.', atMs: nowMs };
     const snapshot = { ...observe('active', { distress }), pause };
-    expect(listFindings(snapshot, buildValidatorStatus(snapshot))[0]).toMatchObject({
+    expect(buildValidatorStatus(snapshot).remarks[0]).toMatchObject({
       level: 'act',
       text: wording('birch'),
       command: 'baton switchover hub-1 --to birch',
@@ -81,17 +71,11 @@ test.each<[Standby, boolean, boolean]>([
   ['stopped', false, true],
   ['incomplete', true, false],
 ])('the survey of a standby that is %s: not ready %s, pages %s', (standby, notReady, pages) => {
-  const state = toValidatorState(observe(standby), config);
-  const polls = [1, 2].map((sequence) =>
-    Object.fromEntries(
-      [amber, birch].map((id) => [id, makeReport({ ...state.reports[id], sequence })]),
-    ),
-  );
-  const result = evaluateValidator(
-    { ...state, lease: makeLease(), polls, verdict: 'healthy', open: undefined },
-    { paused: false, nowMs: epochMs(nowMs) },
-  );
-  expect([result.standbyNotReady, result.needsPerson !== null]).toEqual([notReady, pages]);
+  const { problems } = buildValidatorStatus(observe(standby));
+  expect([
+    problems.some(({ code }) => code === 'StandbyNotReady'),
+    problems.some(({ severity }) => severity === 'critical'),
+  ]).toEqual([notReady, pages]);
 });
 
 test.each<[Standby, boolean]>([

@@ -43,6 +43,9 @@ export const explainInactiveKeys = (report: NodeReport): string | null => {
     : `its guard reports: ${dropPeriod(report.distress)}`;
 };
 
+export const seemsToHaveKeys = (holder: NodeReport | undefined): boolean =>
+  holder?.signing === true && holder.distress === null && checksSessionKeys(holder.build);
+
 /** What operators must know of a standby that has the active keys, or null for any other. */
 export const describeActiveStandby = (
   { id }: ValidatorConfig,
@@ -57,9 +60,8 @@ export const describeActiveStandby = (
     };
   }
   if (!reportsDistress(report, 'KeysActive')) return null;
-  const isShared = holder?.signing && holder.distress === null && checksSessionKeys(holder.build);
   return {
-    text: isShared
+    text: seemsToHaveKeys(holder)
       ? `The standby ${name} signs with the active session keys, and the holder last reported that it has them too. If both run, stop the holder's node now.`
       : `The standby ${name} has the active session keys, so it is the node that signs. Do not stop it, and make it the holder.`,
     command: `baton ${holder?.synced ? 'switchover' : 'failover'} ${id} --to ${name}`,

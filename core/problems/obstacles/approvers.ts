@@ -1,7 +1,8 @@
 import type { Policy } from '../../config/config.ts';
 import { isGroup } from '../../failover/readiness/proof-outlook.ts';
 import { isApprover } from '../../safety/approval.ts';
-import { sightIf, type Sighting } from './obstacle.ts';
+import type { Sighting } from '../problem.ts';
+import { sightIf } from './obstacle.ts';
 
 /** Whether the approvers of a policy still exist, as far as IAM shows it. */
 

@@ -8,7 +8,8 @@ import {
 } from '../../fleet/fence-test.ts';
 import { isOlderRelease, type ClientInfo } from '../../guard/client.ts';
 import type { EvidenceKind } from '../../safety/evidence.ts';
-import { expectedForMs, sightIf, type Sighting, type Sightings } from './obstacle.ts';
+import type { Sighting } from '../problem.ts';
+import { expectedForMs, sightIf, type Sightings } from './obstacle.ts';
 import type { Rehearsal } from './rehearsal.ts';
 import { listNodesInService, listStandbys, type LeasedSnapshot } from './surveyed.ts';
 

@@ -6,12 +6,12 @@ import {
   uncheckedFences,
 } from '../../failover/readiness/proof-outlook.ts';
 import { getReadiness, moveKinds } from '../../failover/readiness/standby.ts';
-import { isUnarmed, listMissingMembers } from '../../fleet/survey.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { toValidatorState } from '../nodes.ts';
 import { describePause } from '../pause.ts';
+import type { Sighting } from '../problem.ts';
 import type { ValidatorSnapshot } from '../snapshot.ts';
-import { expectedForMs, sightIf, type Sighting, type Sightings } from './obstacle.ts';
+import { expectedForMs, sightIf, type Sightings } from './obstacle.ts';
 
 /**
  * The obstacles that a validator's snapshot shows. Assess stops at its first refusal. This applies
@@ -32,7 +32,11 @@ const isUnderMaintenance = ({ pause, atMs }: ValidatorSnapshot): boolean =>
 
 /** During maintenance or a move, nodes are expected to be down. */
 export const canJudgeNodes = (snapshot: ValidatorSnapshot): boolean =>
-  !isUnderMaintenance(snapshot) && snapshot.running.length === 0 && snapshot.drains !== null;
+  !isUnderMaintenance(snapshot) &&
+  snapshot.running.length === 0 &&
+  snapshot.drains !== null &&
+  !snapshot.restored &&
+  !snapshot.readErrors.unreachable;
 
 /** A drain has a reminder of its own. */
 export const listNodesInService = ({ config, lease, drains }: LeasedSnapshot): NodeConfig[] =>
@@ -57,6 +61,14 @@ const checkStandbys = (snapshot: LeasedSnapshot): Sighting[] => {
   });
 };
 
+const isUnarmed = ({ config, lease, reports }: LeasedSnapshot): boolean => {
+  const report = reports[lease.holder];
+  if (!report || lease.phase !== 'HELD' || config.policy.onControlPlaneLoss === 'hold') {
+    return false;
+  }
+  return !report.armed || report.armedTerm !== lease.releasedTerm;
+};
+
 const checkNodes = (snapshot: LeasedSnapshot): Sightings => {
   const { config, lease, reports } = snapshot;
   const state = { ...toValidatorState(snapshot, config), lease, fences: uncheckedFences };
@@ -66,7 +78,7 @@ const checkNodes = (snapshot: LeasedSnapshot): Sightings => {
   return {
     StandbyNotReady: checkStandbys(snapshot),
     OwnKey: sightIf(ownKey !== null, { detail: ownKey?.message }),
-    GuardUnarmed: sightIf(isUnarmed({ config, lease, polls: [reports] }), holder),
+    GuardUnarmed: sightIf(isUnarmed(snapshot), holder),
     NoProof: sightIf(
       lease.phase !== 'FENCED' && proofs.length > 0 && !proofs.some(canProve),
       holder,
@@ -84,32 +96,46 @@ const checkVantages = ({ config, verdict, dutyHealth }: LeasedSnapshot): Sightin
   return sightIf(isShort, { detail: `repair or replace ${down.join(', ')}` });
 };
 
+/** With fewer signers than this, one more failure stops the validator. */
+const minSigners = 2;
+
 /** An active-active validator fails over by having another member that signs already. */
 const checkMembers = (snapshot: ValidatorSnapshot, config: ValidatorConfig): Sighting[] => {
   const { reports, silent } = toValidatorState(snapshot, config);
-  const missing = listMissingMembers(config, { reports, silent, excluded: snapshot.drains ?? {} });
-  return missing.map((id) => ({ node: nodeName(config, id), isExpected: !reports[id] }));
+  const signs = ({ id }: NodeConfig): boolean =>
+    !silent.includes(id) && reports[id]?.signing === true;
+  const inService = config.nodes.filter(({ id }) => !snapshot.drains?.[id]);
+  const needed = Math.max(1, Math.min(minSigners, inService.length));
+  if (config.nodes.filter(signs).length >= needed) return [];
+  return (inService.length > 0 ? inService : config.nodes)
+    .filter((node) => !signs(node))
+    .map(({ id, name }) => ({ node: name, isExpected: !reports[id] }));
 };
 
-const checkFailover = (snapshot: LeasedSnapshot, dryRun: boolean): Sightings => {
-  const { frozen, history, watchAlive } = snapshot;
+const checkFailover = (snapshot: LeasedSnapshot): Sightings => {
+  const { watchAlive } = snapshot;
   return {
-    FleetFrozen: sightIf(frozen !== null, { detail: frozen?.sentence }),
-    // A set-up ends the dry run just before its first move.
-    DryRun: sightIf(dryRun, { isExpected: history.length === 0 }),
-    Paused: snapshot.pause ? [{ detail: describePause(snapshot.pause), isExpected: true }] : [],
     ...(watchAlive !== null && { WatchStopped: sightIf(!watchAlive) }),
     ...(watchAlive && !isUnderMaintenance(snapshot) && { VantagesLost: checkVantages(snapshot) }),
     ...(canJudgeNodes(snapshot) && checkNodes(snapshot)),
   };
 };
 
-export const checkSnapshot = (
+export const checkSnapshot = (snapshot: ValidatorSnapshot): Sightings => {
+  const { config, frozen, pause } = snapshot;
+  const isGate = config?.custody === 'gate';
+  return {
+    FleetFrozen: sightIf(frozen !== null, { detail: frozen?.sentence }),
+    Paused: pause ? [{ detail: describePause(pause), isExpected: true }] : [],
+    ...(isLeased(snapshot) && checkFailover(snapshot)),
+    ...(isGate && canJudgeNodes(snapshot) && { MemberNotSigning: checkMembers(snapshot, config) }),
+  };
+};
+
+/** Only the stack's functions know this parameter. A set-up ends the dry run just before its first move. */
+export const checkDryRun = (
   snapshot: ValidatorSnapshot,
   { dryRun }: { readonly dryRun: boolean },
-): Sightings => {
-  if (isLeased(snapshot)) return checkFailover(snapshot, dryRun);
-  const { config } = snapshot;
-  if (config?.custody !== 'gate' || !canJudgeNodes(snapshot)) return {};
-  return { MemberNotSigning: checkMembers(snapshot, config) };
-};
+): Sightings => ({
+  DryRun: sightIf(dryRun && isLeased(snapshot), { isExpected: snapshot.history.length === 0 }),
+});

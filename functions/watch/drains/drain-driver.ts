@@ -14,6 +14,7 @@ import { buildMoveStart, type Batch } from '../../../core/failover/requests/batc
 import { decideDrain, type DrainStep, type ObservedDrain } from '../../../core/reconcile/drain.ts';
 import type { BatchId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../../core/safety/time.ts';
+import { sendAlert } from '../../alerts/send-alert.ts';
 import type { Deps } from '../../middleware/deps.ts';
 import { logger } from '../../middleware/log.ts';
 import { requireBatch } from '../../queries/drain.ts';
@@ -175,25 +176,18 @@ export class DrainDriver {
     );
   }
 
-  /**
-   * The watcher that stores the notice's key sends it. A lost notice of progress holds up no move,
-   * whereas the end is sent again in the next round.
-   */
+  /** A lost notice of progress holds up no move, whereas the end is sent again in the next round. */
   async #notify({ record, drain }: Stored): Promise<void> {
-    const { records, notify, clock } = this.#deps;
+    const { records, clock } = this.#deps;
     const batch = await requireBatch(this.#deps, drain, this.#signal);
     const nowMs = clock.epochMs();
     const notified = getNoticeKey(record, drain, nowMs);
-    // Not cancelled by `stop`, which would lose a notice between its key and its delivery.
+    const notice = buildDrainNotice({ record, drain, batch, nowMs });
+    // Not cancelled by `stop`, or the next watcher would wait for this one's claim to expire.
     const signal = clock.timeout(noticeTimeoutMs);
-    const change = { notified, notifier: this.#deps.randomHex(4) };
-    if (!(await records.drains.replace(changeDrain(record, drain.id, change), signal))) return;
-    const isSent = await notify.send(buildDrainNotice({ record, drain, batch, nowMs }), signal);
-    if (isSent || !drain.end) return;
-    await records.drains.update(
-      (latest) => changeDrain(latest, drain.id, { notified: drain.notified }),
-      clock.timeout(noticeTimeoutMs),
-    );
+    const alert = { key: `drain-${drain.id}-${notified}`, notice };
+    if (!(await sendAlert(this.#deps, alert, signal)) && drain.end) return;
+    await records.drains.replace(changeDrain(record, drain.id, { notified }), signal);
   }
 
   #mayStillAsk({ end, started }: Drain): boolean {

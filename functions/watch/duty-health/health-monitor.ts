@@ -13,7 +13,7 @@ import {
 } from '../../../core/health/record.ts';
 import type { ValidatorHealth } from '../../../core/health/summary.ts';
 import { applyVantages } from '../../../core/health/vantage-down.ts';
-import { applyVerdict } from '../../../core/health/verdict-conditions.ts';
+import { applyVerdict, type Preparation } from '../../../core/health/verdict-conditions.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { monotonicMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 import {
@@ -46,7 +46,7 @@ export interface HealthMonitorDeps {
     validator: ValidatorId,
     condition: TrackedCondition,
   ) => boolean | Promise<boolean>;
-  /** Whether the condition was counted just after an outage that operators know of. */
+  /** Whether the condition was counted during a hand-over, or just after an outage that operators know of. */
   readonly isLateSymptom?: (
     validator: ValidatorId,
     condition: TrackedCondition,
@@ -55,8 +55,8 @@ export interface HealthMonitorDeps {
   readonly getOutagePage?: (validator: ValidatorId) => string | undefined;
   /** The failover's verdict, for a validator with nodes. */
   readonly getVerdict?: (validator: ValidatorId) => VerdictState | undefined;
-  /** Whether it has nodes, but is not enrolled yet. */
-  readonly isPrepared?: (validator: ValidatorId) => boolean;
+  /** For a validator that is failing. Undefined unless it has nodes, and is not enrolled yet. */
+  readonly readPreparation?: (validator: ValidatorId) => Promise<Preparation | undefined>;
   /** The record that the previous watcher saved, if any. After an error, the next round tries again. */
   readonly load: (validator: ValidatorId, signal: AbortSignal) => Promise<HealthRecord | undefined>;
   /** Without it, all validators of a round start at once. */
@@ -136,8 +136,16 @@ export class HealthMonitor {
     if (entry.uncounted.length > 0 || listUnreadDuties(entry, duties).length > 0) {
       entry.uncounted = [...entry.uncounted, ...duties];
     } else {
-      entry.record = applyDuties(entry.record, duties, getMainDuty(entry.config));
+      this.#applyDuties(entry, duties);
     }
+  }
+
+  #applyDuties(entry: Entry, duties: readonly DutyResult[]): void {
+    const counted = applyDuties(entry.record, duties, getMainDuty(entry.config));
+    const hasSigned = duties.some(
+      ({ kind }) => (counted.duties[kind]?.done ?? 0) > (entry.record.duties[kind]?.done ?? 0),
+    );
+    entry.record = hasSigned ? { ...counted, signedMs: this.#deps.clock.epochMs() } : counted;
   }
 
   find(validator: ValidatorId): ValidatorHealth | undefined {
@@ -245,7 +253,7 @@ export class HealthMonitor {
     const { config, record, uncounted } = entry;
     const unread = listUnreadDuties(entry, uncounted);
     const read = await readDuties(this.#deps.chains, { config, record, unread, round }, signal);
-    entry.record = applyDuties(entry.record, [...uncounted, ...read], getMainDuty(config));
+    this.#applyDuties(entry, [...uncounted, ...read]);
     entry.uncounted = entry.uncounted.slice(uncounted.length);
   }
 
@@ -268,6 +276,8 @@ export class HealthMonitor {
       { config, before: this.#getHistory(entry, startedMs), round, probedMs: startedMs },
       signal,
     );
+    const preparation =
+      verdict.state === 'failing' ? await this.#deps.readPreparation?.(config.id) : undefined;
     const isNormal = verdict.state === 'healthy';
     const probe: ProbeState = {
       atMs: this.#deps.clock.epochMs(),
@@ -283,9 +293,7 @@ export class HealthMonitor {
     const before = entry.record.probe?.state ?? verdict.state;
     if ((before === 'inactive') !== (verdict.state === 'inactive')) entry.readMs = 0;
     entry.probedMs = probedMs;
-    entry.record = applyVerdict(entry.record, probe, {
-      isPrepared: this.#deps.isPrepared?.(config.id) === true,
-    });
+    entry.record = applyVerdict(entry.record, probe, preparation);
     entry.record = applyVantages(entry.record, {
       config,
       responsive: result.responsive,

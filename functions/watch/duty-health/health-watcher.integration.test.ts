@@ -496,10 +496,13 @@ describe('on a simulated mainnet', () => {
     expect(page).toContain('class="recent"');
     expect((await stack.records.health.read(steady.id))?.record.recent).toMatch(/^[+x]{25,}$/);
 
+    // A guard counts as alive once it has reported after a survey.
+    await stack.survey();
+    await stack.run(1);
     const started = await stack.world.clock.run(
       drill({}, stack.deps('Drill'), never, () => 60_000),
     );
-    expect(started.execution).toMatch(/^steady\.t1\.drill-there/);
+    expect(started.execution ?? started.sentence).toMatch(/^steady\.t1\.drill-there/);
 
     // As after a failover that came too late.
     stack.world.lease = makeLease({ phase: 'RELEASED', term: t(2), releasedTerm: t(2) });

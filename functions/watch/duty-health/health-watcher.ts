@@ -4,14 +4,16 @@ import type { NoticeScope } from '../../../core/approvals/notice.ts';
 import { hasNodes, type MonitoredConfig } from '../../../core/config/config.ts';
 import type { ConditionType } from '../../../core/config/health.ts';
 import { networkLabel } from '../../../core/config/networks.ts';
+import { getFirstHolder } from '../../../core/config/node-names.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { getActivePause } from '../../../core/failover/limits/pause.ts';
+import { awaitsHandOver } from '../../../core/failover/readiness/own-key.ts';
 import { followsReportedOutage, isSymptom } from '../../../core/health/outage-conditions.ts';
 import type { DutyResult } from '../../../core/health/reading.ts';
 import type { HealthRecord, TrackedCondition } from '../../../core/health/record.ts';
 import { isHeldByPause, isHeldByVerdict } from '../../../core/health/stored.ts';
 import { applyVantages } from '../../../core/health/vantage-down.ts';
-import { clearVerdict } from '../../../core/health/verdict-conditions.ts';
+import { clearVerdict, type Preparation } from '../../../core/health/verdict-conditions.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { elapsedMs, type MonotonicMs } from '../../../core/safety/time.ts';
 import { isShared, type PlannedAlert } from '../../../core/alerts/health-alerts.ts';
@@ -20,7 +22,8 @@ import { getShardKey, homeVantage, planShards, type ShardPlan } from '../../../c
 import type { VerdictState } from '../../../core/watch/verdict.ts';
 import type { Deps } from '../../middleware/deps.ts';
 import { listMonitored } from '../../queries/monitored.ts';
-import { deliverAlert, type DeliveryDeps } from '../../alerts/deliver-alert.ts';
+import type { SenderDeps } from '../../alerts/send-alert.ts';
+import { deliverAlert } from './deliver-alert.ts';
 import { HealthMonitor } from './health-monitor.ts';
 import { HealthStore, maxSaveMs } from './health-store.ts';
 import { cleanUpRemoved } from './removed-validators.ts';
@@ -56,7 +59,7 @@ interface Probed {
  * after the failover's probes of the same round, and no failure of it reaches the caller.
  */
 export class HealthWatcher {
-  readonly #deps: DeliveryDeps & Pick<Deps, 'chains' | 'lease'>;
+  readonly #deps: SenderDeps & Pick<Deps, 'chains' | 'lease'>;
   readonly #options: HealthWatcherOptions;
   readonly #store: HealthStore;
   readonly #monitor: HealthMonitor;
@@ -67,7 +70,6 @@ export class HealthWatcher {
   #monitored: { configs: Map<ValidatorId, MonitoredConfig>; plan: ShardPlan } | null = null;
   #own: ReadonlyMap<ValidatorId, MonitoredConfig> = new Map();
   readonly #probed = new Map<ValidatorId, Probed>();
-  readonly #prepared = new Set<ValidatorId>();
   readonly #paused = new Set<ValidatorId>();
   readonly #tasks = new Set<Promise<void>>();
   readonly #exclusive = new Set<string>();
@@ -77,7 +79,7 @@ export class HealthWatcher {
   readonly #signal: AbortSignal;
 
   constructor(
-    deps: DeliveryDeps & Pick<Deps, 'chains' | 'lease'>,
+    deps: SenderDeps & Pick<Deps, 'chains' | 'lease'>,
     options: HealthWatcherOptions,
     signal: AbortSignal,
   ) {
@@ -94,7 +96,7 @@ export class HealthWatcher {
       notify,
       scheduler: options.scheduler,
       getVerdict: (id) => this.#probed.get(id)?.state,
-      isPrepared: (id) => this.#prepared.has(id),
+      readPreparation: (id) => this.#readPreparation(id),
       load: (id) => this.#load(id),
       isHeld: (id, { type }) => this.#isHeld(id, type),
       isLateSymptom: (id, condition) => this.#isLateSymptom(id, condition),
@@ -203,10 +205,7 @@ export class HealthWatcher {
     const ids = await listMonitored(this.#deps, fleet, this.#signal);
     const read = (id: ValidatorId): Promise<MonitoredConfig | undefined> =>
       records.monitored.read(id, this.#signal).then(
-        (stored) => {
-          if (stored?.prepared) this.#prepared.add(id);
-          return stored?.config;
-        },
+        (stored) => stored?.config,
         (error: unknown) => {
           if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
           logFailure(`Reading the configuration of ${id}`, error);
@@ -268,6 +267,20 @@ export class HealthWatcher {
     );
   }
 
+  /** It may have been prepared, or even enrolled, since this watcher began. */
+  async #readPreparation(id: ValidatorId): Promise<Preparation | undefined> {
+    const { records } = this.#deps;
+    const signal = this.#invocationSignal;
+    const read = async (): Promise<Preparation | undefined> => {
+      const stored = await records.monitored.read(id, signal);
+      if (!stored) return 'handed-over';
+      if (!stored.prepared) return undefined;
+      const report = await records.readReport(id, getFirstHolder(stored.prepared).id, signal);
+      return report && !awaitsHandOver(report) ? 'handed-over' : 'prepared';
+    };
+    return read().catch(logAndReturn(`Reading whether ${id} is being handed over`, undefined));
+  }
+
   /** A held alert stays due, and is sent if its condition outlasts the pause or the outage. */
   async #isHeld(id: ValidatorId, type: ConditionType): Promise<boolean> {
     const { records, clock } = this.#deps;
@@ -284,7 +297,10 @@ export class HealthWatcher {
   async #isLateSymptom(id: ValidatorId, condition: TrackedCondition): Promise<boolean> {
     const { records, lease: leases } = this.#deps;
     const isNew = condition.notified === undefined && condition.explained === undefined;
-    if (!isNew || !isSymptom(condition) || !this.#probed.has(id)) return false;
+    if (!isNew || !isSymptom(condition)) return false;
+    if (!this.#probed.has(id)) {
+      return condition.type !== 'NotSigning' && (await this.#readPreparation(id)) === 'handed-over';
+    }
     const [outage, lease] = await Promise.all([
       records.journal.readOutage(id, homeVantage, this.#invocationSignal),
       leases.read(id, this.#invocationSignal),

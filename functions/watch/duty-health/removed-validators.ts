@@ -6,7 +6,8 @@ import { conditionTitles } from '../../../core/health/summary.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { planAlerts, type PlannedAlert } from '../../../core/alerts/health-alerts.ts';
 import { readDutyHealth } from '../../queries/reading.ts';
-import { deliverAlert, type DeliveryDeps } from '../../alerts/deliver-alert.ts';
+import type { SenderDeps } from '../../alerts/send-alert.ts';
+import { deliverAlert } from './deliver-alert.ts';
 
 /** Resolves the open health alerts of validators that were removed or retired. */
 
@@ -22,7 +23,7 @@ const describeRemoval = (id: ValidatorId, { notice, type }: PlannedAlert): Notic
  * @returns whether it stays on the roster.
  */
 const cleanUp = async (
-  deps: DeliveryDeps,
+  deps: SenderDeps,
   id: ValidatorId,
   signal: AbortSignal,
 ): Promise<boolean> => {
@@ -45,7 +46,7 @@ const cleanUp = async (
 
 /** @param current every validator of the stack, with nodes or without. */
 export const cleanUpRemoved = async (
-  deps: DeliveryDeps,
+  deps: SenderDeps,
   current: readonly ValidatorId[],
   signal: AbortSignal,
 ): Promise<void> => {

@@ -1,3 +1,6 @@
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import { formatAdvice, findCommonScope } from '../../../core/alerts/messages.ts';
+import type { Group } from '../../../core/alerts/plan.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
@@ -5,13 +8,20 @@ import { networkLabel } from '../../../core/config/networks.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { formatList } from '../../../core/format.ts';
 import { getScope, nameWithChain } from '../../../core/alerts/scope.ts';
+import { formatSeenStatus } from '../../../core/view/signing-status.ts';
+import { buildValidatorStatus } from '../../../core/view/status.ts';
 import { getOutagePage, outageStages, type Outage } from '../../../core/watch/outage.ts';
+import { homeVantage } from '../../../core/watch/shard.ts';
+import { type SenderDeps, sendAlert } from '../../alerts/send-alert.ts';
 import type { Deps } from '../../middleware/deps.ts';
+import { type SnapshotSources, readSnapshot } from '../../queries/snapshot.ts';
 
 /**
- * Pages operators about a validator. Validators of one chain that reach the same state in the same
- * round share one message.
+ * Pages at once about what no execution will report. Validators of one chain that reach the same
+ * state in the same round share one message, and so do all that go out of sight.
  */
+
+type PageDeps = SenderDeps & Omit<SnapshotSources, 'watchShards'>;
 
 /** How long the first page waits for others. The probes of one round finish close together. */
 const batchWindowMs = durationMs(1_000);
@@ -21,8 +31,7 @@ interface PageReason {
   readonly state: 'unobservable' | 'halted' | 'failing';
   readonly details: string;
   readonly outage: Outage;
-  /** The validator's status text, if it could be read. */
-  readonly status?: string | undefined;
+  readonly vantage: string;
 }
 
 type Page = Notice & { readonly page: string };
@@ -35,65 +44,104 @@ interface PageBatch {
 /** The batches that are still open, per notifier. */
 const pendingBatches = new WeakMap<Deps['notify'], Map<string, PageBatch>>();
 
-const buildSingleNotice = ({ config, state, details, outage, status }: PageReason): Page => {
-  const { id, custody } = config;
-  const move = custody === 'gate' ? `baton gate show ${id}` : `baton failover ${id}`;
-  const next = state === 'failing' ? move : `baton status ${id}`;
-  return {
-    kind: 'trouble',
-    page: getOutagePage(id, outage),
-    stage: outageStages[state],
-    scope: getScope(config),
-    subject: `Baton: ${nameWithChain(config)} is ${state}`,
-    message: [status ?? `${id} is ${state}.`, details, `Next: ${next}`].join('\n'),
-    validator: id,
-  };
+const statusTimeoutMs = durationMs(3_000);
+
+/** The status as it will be once this round is stored. */
+const readStatusLines = async (
+  deps: PageDeps,
+  { config, state, outage, details }: PageReason,
+  signal: AbortSignal,
+): Promise<string[] | null> => {
+  const stored = await readSnapshot({ ...deps, watchShards: 1 }, config.id, signal);
+  if (stored.readErrors.unreachable) return null;
+  const snapshot = { ...stored, verdict: state, outage, watchAlive: true };
+  const status = buildValidatorStatus(snapshot);
+  const advice = status.remarks.slice(0, 1).flatMap(formatAdvice);
+  // The details say that in full.
+  const news = advice.filter((line) => line !== status.healthWhy);
+  return [...formatSeenStatus(snapshot, status), details, ...news];
 };
 
-const buildGroupNotice = (
-  all: readonly PageReason[],
-  { config, state, details, outage }: PageReason,
-): Page => {
-  const summary = `${all.length} validators of ${networkLabel(config.chain)} are ${state}`;
-  const ids = all.map((reason) => reason.config.id);
+/** The status describes what the home vantage sees, and a page must go out without it too. */
+const describe = async (
+  deps: PageDeps,
+  reason: PageReason,
+  signal: AbortSignal,
+): Promise<string[]> => {
+  const { config, state, details, vantage } = reason;
+  const plain = [`${config.id} is ${state}.`, details, `Next: baton status ${config.id}`];
+  if (vantage !== homeVantage) return plain;
+  const limited = AbortSignal.any([signal, deps.clock.timeout(statusTimeoutMs)]);
+  const lines = await readStatusLines(deps, reason, limited).catch(
+    logAndReturn(`Reading the status of ${config.id}`, null),
+  );
+  return lines ?? plain;
+};
+
+const buildSingleNotice = (
+  { config, state, outage }: PageReason,
+  lines: readonly string[],
+): Page => ({
+  kind: 'trouble',
+  page: getOutagePage(config.id, outage),
+  stage: outageStages[state],
+  scope: getScope(config),
+  subject: `Baton: ${nameWithChain(config)} is ${state}`,
+  message: lines.join('\n'),
+  validator: config.id,
+});
+
+const buildGroupNotice = (all: Group<PageReason>, lines: readonly string[]): Page => {
+  const [{ config, state, outage }] = all;
+  const scope = findCommonScope(all.map((reason) => reason.config));
+  const summary = `${all.length} validators${scope ? ` of ${scope.chain}` : ''} are ${state}`;
   return {
     kind: 'trouble',
     page: hashJson([getOutagePage(config.id, outage), state]).slice(0, 32),
-    scope: getScope(config, ids),
+    ...(scope && { scope }),
     subject: `Baton: ${summary}`,
     message: [
-      `${summary}: ${formatList(ids)}.`,
-      `For example, ${config.id}: ${details}`,
-      'Next: baton status',
+      `${summary}: ${formatList(all.map((reason) => reason.config.id))}. For example:`,
+      ...lines,
+      'All of them: baton status',
     ].join('\n'),
   };
 };
 
 const send = async (
-  { notify }: Pick<Deps, 'notify'>,
-  all: readonly PageReason[],
+  deps: PageDeps,
+  reasons: Group<PageReason>,
   signal: AbortSignal,
 ): Promise<string | null> => {
-  const [first] = all as readonly [PageReason];
-  const notice = all.length === 1 ? buildSingleNotice(first) : buildGroupNotice(all, first);
-  return (await notify.send(notice, signal)) ? notice.page : null;
+  // Two watchers must arrive at the same key.
+  const [first = reasons[0], ...others] = reasons.toSorted((a, b) =>
+    a.config.id < b.config.id ? -1 : 1,
+  );
+  const lines = await describe(deps, first, signal);
+  const notice =
+    others.length === 0
+      ? buildSingleNotice(first, lines)
+      : buildGroupNotice([first, ...others], lines);
+  const alert = { key: notice.page, vantage: first.vantage, notice };
+  return (await sendAlert(deps, alert, signal)) ? notice.page : null;
 };
 
 /** @returns the page's key, or null if the message was not sent. */
 export const pageOperators = (
-  deps: Pick<Deps, 'clock' | 'notify'>,
+  deps: PageDeps,
   reason: PageReason,
   signal: AbortSignal,
 ): Promise<string | null> => {
   const groups = pendingBatches.get(deps.notify) ?? new Map<string, PageBatch>();
   pendingBatches.set(deps.notify, groups);
-  const key = `${networkLabel(reason.config.chain)} ${reason.state}`;
+  const { config, state } = reason;
+  const key = state === 'unobservable' ? state : `${networkLabel(config.chain)} ${state}`;
   const batch = groups.get(key);
   if (batch) {
     batch.all.push(reason);
     return batch.sent;
   }
-  const all = [reason];
+  const all: [PageReason, ...PageReason[]] = [reason];
   const windowClosed = deps.clock.sleep(batchWindowMs, signal).finally(() => groups.delete(key));
   const sent = windowClosed.then(() => send(deps, all, signal));
   groups.set(key, { all, sent });

@@ -6,11 +6,12 @@ import { formatList } from '../../../core/format.ts';
 import { buildOutageResolution, type OutageEnd } from '../../../core/alerts/outage-end.ts';
 import { getOngoingOutage, getOutagePage, outageStages } from '../../../core/watch/outage.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
+import { type SenderDeps, sendAlert } from '../../alerts/send-alert.ts';
 import type { Deps } from '../../middleware/deps.ts';
 import { readIncident } from '../../queries/incident.ts';
 import type { WatchState } from '../watch-state.ts';
 
-type ResolveDeps = Pick<Deps, 'clock' | 'records' | 'lease' | 'approvals' | 'notify'>;
+type ResolveDeps = SenderDeps & Pick<Deps, 'lease' | 'approvals'>;
 
 const getOpenPage = ({ outage }: WatchState): string | undefined =>
   getOngoingOutage(outage?.record)?.page;
@@ -44,13 +45,16 @@ const hasWorkflowPaged = async (
   return (hasAsked || failed.length > 0) && !wasLost;
 };
 
-/** Only the last to recover are known, so the notice is addressed to their whole chain. */
+/** Only the last to recover are known. Any chain may have been among those out of sight. */
 const buildGroupResolution = (page: string, last: OutageEnd, all: readonly OutageEnd[]): Notice => {
-  const chain = networkLabel(last.config.chain);
+  const scope = last.outage.pagedAs !== 'unobservable' && {
+    chain: networkLabel(last.config.chain),
+  };
   const { subject, message } = buildOutageResolution(last, page);
   const names = formatList(all.map(({ config }) => config.id));
   return {
-    ...({ kind: 'trouble', page, over: true, scope: { chain }, subject } as const),
+    ...({ kind: 'trouble', page, over: true, subject } as const),
+    ...(scope && { scope }),
     message: `${message}\nThis closes the alert for all of its validators, last for: ${names}.`,
   };
 };
@@ -93,7 +97,8 @@ export class PageResolver {
     await Promise.all(
       due.map(async ([page, ends]) => {
         const notice = await this.#buildNotice(page, ends, signal);
-        if (!notice || (await this.#deps.notify.send(notice, signal))) this.#ended.delete(page);
+        const alert = { key: page, vantage: this.#vantage, notice };
+        if (!notice || (await sendAlert(this.#deps, alert, signal))) this.#ended.delete(page);
       }),
     );
   }
@@ -129,14 +134,10 @@ export class PageResolver {
     const { id } = seen.config;
     const end = { ...seen, attempts: await deps.records.journal.readAttempts(id, signal) };
     if (end.outage.page !== page && !(await hasWorkflowPaged(deps, end, signal))) return null;
-    const [lease, history, notes] = await Promise.all([
+    const [lease, history] = await Promise.all([
       deps.lease.read(id, signal),
       deps.records.readHistory(id, signal),
-      deps.records.journal.readSurvey([id], signal),
     ]);
-    // The survey closes an incident that it has joined.
-    const problems = Object.values(notes.get(id)?.problems ?? {});
-    if (problems.some((problem) => problem.page === page)) return null;
     return buildOutageResolution({ ...end, lease, history }, page);
   }
 }

@@ -1,6 +1,7 @@
 import type { IndexEntry } from '../../../adapters/aws/stores/incidents.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
+import type { Notice } from '../../../core/approvals/notice.ts';
 import {
   getSlotName,
   hasRecovered,
@@ -8,12 +9,13 @@ import {
 } from '../../../core/failover/fencing/incident.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { buildIncidentPage, buildIncidentResolution } from '../../../core/alerts/incident.ts';
+import { sendAlert } from '../../alerts/send-alert.ts';
 import type { Deps } from '../../middleware/deps.ts';
 import { isStillLost, readMachineRequest, type MachineRequest } from '../../queries/incident.ts';
 
 /**
  * Pages about each open incident, frees the executions that wait for its request in vain, and
- * resolves it. Every watcher does this, and a conditional write decides which of them sends a notice.
+ * resolves it. Every watcher does this, and the sender lets one of them publish.
  */
 
 type TrackDeps = Pick<
@@ -66,6 +68,12 @@ const releaseUnusedSlots = async (
   }
 };
 
+const send = (
+  { deps, vantage, signal }: Tracking,
+  { page }: Incident,
+  notice: Notice,
+): Promise<boolean> => sendAlert(deps, { key: page, vantage, notice }, signal);
+
 const resolve = async (tracking: Tracking, incident: Incident): Promise<void> => {
   const { deps, signal } = tracking;
   const closed = {
@@ -75,30 +83,29 @@ const resolve = async (tracking: Tracking, incident: Incident): Promise<void> =>
     writer: deps.randomHex(4),
   };
   if (!(await deps.records.incidents.write(closed, signal))) return;
-  if (!(await deps.notify.send(buildIncidentResolution(closed), signal))) return;
+  if (!(await send(tracking, closed, buildIncidentResolution(closed)))) return;
   await deps.records.incidents.unlist(incident.id, signal);
   await releaseUnusedSlots(tracking, incident);
 };
 
 /** Survey leaves the paging to an incident only once it is marked as paged. */
 const pageIfDue = async (
-  { deps, signal }: Tracking,
+  tracking: Tracking,
   incident: Incident,
   hasRequest: boolean,
 ): Promise<void> => {
+  const { deps, signal } = tracking;
   const expectsRequest = incident.members.some(({ mode }) => mode === 'approve');
   const isEarly = deps.clock.epochMs() - incident.openedMs < requestWaitMs;
   if (incident.isPaged || (expectsRequest && isEarly && !hasRequest)) return;
-  const { incidents } = deps.records;
+  if (!hasRequest && !(await send(tracking, incident, buildIncidentPage(incident)))) return;
   const paged = {
     ...incident,
     version: incident.version + 1,
     isPaged: true,
     writer: deps.randomHex(4),
   };
-  if (!(await incidents.write(paged, signal)) || hasRequest) return;
-  if (await deps.notify.send(buildIncidentPage(incident), signal)) return;
-  await incidents.write({ ...incident, version: paged.version + 1 }, signal);
+  await deps.records.incidents.write(paged, signal);
 };
 
 /** Watch starts each of them again, and Assess then finds out what it needs. */

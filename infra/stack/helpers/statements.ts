@@ -102,8 +102,16 @@ export const describeClaimant = allow('SeeClaim', 'states:DescribeExecution', ex
 
 export const startFailover = allow('StartFailover', 'states:StartExecution', stateMachineArn);
 
+/** Takes a turn under the limit on the rate of messages. */
+export const takeTopicTurn = allowItems(
+  'TakeTurn',
+  'dynamodb:UpdateItem',
+  ['topic#*'],
+  ['pk', 'nextMs'],
+);
 /** A role with this statement must also be listed in TopicPolicy. */
-export const publishAlerts = allow('TellPeople', 'sns:Publish', ref('Topic'));
+export const publishToTopic = allow('TellPeople', 'sns:Publish', ref('Topic'));
+export const publishAlerts = [takeTopicTurn, publishToTopic];
 
 export const sendDeadLetters = allow(
   'KeepFailedEvents',

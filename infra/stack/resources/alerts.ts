@@ -27,6 +27,7 @@ import {
   readItems,
   readSecret,
   sendDeadLetters,
+  takeTopicTurn,
 } from '../helpers/statements.ts';
 import { invokePermission, retryPolicy, schedule, topicSubscription } from '../helpers/triggers.ts';
 
@@ -134,6 +135,7 @@ export const alerts = {
       beginAlertTest,
       // The table's age shows whether the stack is new.
       describeTable,
+      takeTopicTurn,
       allow('SendTest', 'sns:Publish', ref('Topic')),
       sendDeadLetters,
     ],
@@ -159,7 +161,8 @@ export const alerts = {
         sub('(m1 >= ${AlertTestOverdueDays}) || (m2 >= ${AlertTestAnswerHours})'),
         [batonMetric('AlertTestAgeDays'), batonMetric('AlertTestUnansweredHours')],
       ),
-      metricMath('untested', 'FILL(m1, 0)', [batonMetric('AlertTestDue')]),
+      // FILL would turn a newest minute that arrives late into a healthy one, for ever.
+      metricMath('untested', 'm1 >= 1', [batonMetric('AlertTestDue')]),
     ),
     minutes: 5,
     missingData: 'ignore',

@@ -32,7 +32,7 @@ export const recordDecision = [
   // approval, identifies the execution.
   allow('WakeExecution', 'states:SendTaskSuccess', '*'),
   // Announces the decision.
-  publishAlerts,
+  ...publishAlerts,
 ];
 
 export const approvals = {
@@ -93,7 +93,7 @@ export const approvals = {
       beginAlertTest,
       startFailover,
       // Sends an alert test, or reports that an operator has stopped all failovers.
-      publishAlerts,
+      ...publishAlerts,
     ],
   }),
 } satisfies Resources;

@@ -8,6 +8,7 @@ import {
   readApprovals,
   readItems,
   sendDeadLetters,
+  describeTable,
 } from '../helpers/statements.ts';
 import { retryPolicy, schedule } from '../helpers/triggers.ts';
 
@@ -31,9 +32,13 @@ export const drills = {
         'approvals#*',
         'history#*',
         'watch#*',
+        'watcher#*',
+        'survey#*',
+        'table',
       ]),
       readApprovals(),
       describeClaimant,
+      describeTable,
       // Checks that no execution is running before it starts a drill.
       allow('StartDrill', ['states:ListExecutions', 'states:StartExecution'], stateMachineArn),
       sendDeadLetters,

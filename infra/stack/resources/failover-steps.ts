@@ -83,7 +83,7 @@ export const failoverSteps = {
         'batch#*',
       ]),
       putItems('StoreApproval', ['approval#*', 'approvals#*', 'looks#*', 'batch#*#approval']),
-      publishAlerts,
+      ...publishAlerts,
       // Remembers which Slack message shows the request.
       when(
         'HasSlack',
@@ -198,7 +198,7 @@ export const failoverSteps = {
       ),
       countStarts,
       // Closes the page for an approval request that got no response.
-      publishAlerts,
+      ...publishAlerts,
     ],
   }),
 } satisfies Resources;

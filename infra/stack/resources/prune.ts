@@ -32,6 +32,7 @@ export const prune = {
         'approvals##incident#*',
         'incident#*',
         'slack#*',
+        'watch##alert#*',
         'fence#*',
       ]),
       // The records of power cuts share the prefix of a term's fence commands.

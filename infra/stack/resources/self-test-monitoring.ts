@@ -35,6 +35,6 @@ export const checkMonitoring: readonly Statement[] = [
   deny('OnlyNotify', 'cloudwatch:PutMetricAlarm', testAlarms, {
     'ForAnyValue:StringNotEquals': { 'cloudwatch:AlarmActions': [ref('Topic')] },
   }),
-  publishAlerts,
+  ...publishAlerts,
   allowItems('ReadVantages', 'dynamodb:GetItem', ['fleet', 'config#*']),
 ];

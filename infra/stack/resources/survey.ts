@@ -83,7 +83,7 @@ export const survey = {
       describeClaimant,
       describeTable,
       // Remembers which reports it has seen and which problems it has paged about.
-      putItems('KeepNotes', ['survey#*']),
+      putItems('KeepNotes', ['survey#*', 'watch##alert#*#home']),
       putItems('NoteNeighbours', ['config#*#neighbours']),
       allow('SeeCustodyKey', 'kms:DescribeKey', getArn('CustodyKey')),
       // Shows whether the approvers still exist. These two have no resource-level permissions.
@@ -93,7 +93,7 @@ export const survey = {
         'iam:GetGroup',
         approvingRoles.map((role) => iamArn(`group/${stack}-assume-${role}`)),
       ),
-      publishAlerts,
+      ...publishAlerts,
     ],
   }),
   // The first shard writes the fleet's metrics. SurveySilent fires if any shard goes silent.

@@ -29,6 +29,8 @@ import {
   startFailover,
   tripBreaker,
   wakeGuards,
+  publishToTopic,
+  takeTopicTurn,
 } from '../helpers/statements.ts';
 import {
   everyMinute,
@@ -109,6 +111,7 @@ const tableStatements = [
   wakeGuards,
   tripBreaker,
   countStarts,
+  takeTopicTurn,
   // Each watcher has an item through which its next invocation takes over.
   allowItems('HandOver', 'dynamodb:UpdateItem', [ownWatcher, ownShards]),
 ];
@@ -138,7 +141,7 @@ export const watch = {
       // The action has no resource-level permissions.
       allow('WithdrawRequest', 'states:SendTaskFailure', '*'),
       // Reports a verdict, or that a chain cannot be observed.
-      publishAlerts,
+      publishToTopic,
       // Pings the SSM agent of a silent holder. The document changes nothing.
       ...sendDocument('InspectDocument').map((statement) => when('Home', statement)),
       when('Home', allow('FindPing', 'ssm:ListCommands', '*')),
@@ -212,7 +215,7 @@ export const watch = {
       startFailover,
       countStarts,
       // Reports that failovers are being held back.
-      publishAlerts,
+      ...publishAlerts,
       sendDeadLetters,
     ],
   }),

@@ -417,7 +417,11 @@ const recordDrill = async (onCall: OnCall): Promise<void> => {
     });
     world.scheduler.after(2_000, 'schedule', checkForDrill);
   };
-  world.scheduler.after(5_000, 'schedule', checkForDrill);
+  world.startWatch('home', 1_000);
+  for (const atMs of [5_000, 45_000]) {
+    world.scheduler.after(atMs, 'schedule', () => void world.lambda.invoke('Survey', {}, undefined));
+  }
+  world.scheduler.after(46_000, 'schedule', checkForDrill);
   await runFor(world, 90_000);
   if (!started) throw new Error('no drill was started: its calls are not recorded');
 };

@@ -100,6 +100,14 @@ export const unseen: Readonly<Record<string, string>> = {
   'WatchRole Freeze ': freezes,
   'StartOnAlarmRole TellPeople ':
     'the simulator has one validator, so the hourly limit never applies; see functions/watch/hourly-limit.integration.test.ts',
+  ...Object.fromEntries(
+    ['StartOnAlarm', 'SelfTest', 'TakeRequest', 'AlertTest', 'Slack'].map((name) => [
+      `${name}Role TakeTurn `,
+      'the notifier makes this call before each message, and is recorded for the other functions',
+    ]),
+  ),
+  'DrillRole ReadItems dynamodb:GetItem table':
+    'read only in a restored table; the survey runs the same code',
   'WatchRole ReadItems dynamodb:BatchGetItem watcher#': shards,
   'WatchRole HandOver dynamodb:UpdateItem watcher#': shards,
 };

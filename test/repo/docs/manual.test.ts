@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { validatorsFile } from '../../../chains/registries/chains.ts';
-import { runbookByConcern } from '../../../core/problems/findings.ts';
+import { problemKinds } from '../../../core/problems/kinds.ts';
 import { metricTable } from '../../../functions/middleware/metrics.ts';
 import { guardConfig } from '../../../guard/config/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
@@ -131,7 +131,7 @@ describe('the manual', () => {
 
 describe('what a message, an alarm or an operator’s page refers to', () => {
   const named = [...new Set(source.match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g))];
-  const runbooks = Object.values(runbookByConcern).map((name) => `docs/runbooks/${name}.md`);
+  const runbooks = Object.values(problemKinds).map(({ runbook }) => `docs/runbooks/${runbook}.md`);
   // Contributors have a checkout, so their pages may link to the source.
   const linked = documents
     .filter((file) => isPackaged(file) && !/contributing|adding-a-chain/i.test(file))

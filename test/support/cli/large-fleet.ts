@@ -42,7 +42,7 @@ export const makeLargeFleet = (count: number, nowMs: number): Map<string, Item> 
   const note = {
     reports: { atMs: nowMs, nodes: { [amber]: seen, [birch]: seen } },
     heads: [100, 100],
-    problems: {},
+    problems: [],
   };
   for (const [shard, members] of Map.groupBy(validators, getNoteShard)) {
     put(itemKeys.survey(shard), { notes: members.map((validator) => ({ validator, ...note })) });

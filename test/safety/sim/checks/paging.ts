@@ -5,7 +5,7 @@ import { isPaused, type Deployment } from './exemptions.ts';
 
 /** Baton may wait for an operator only if it has called one. */
 
-const isAbout = ({ attributes, message }: Published, { config }: Deployment): boolean => {
+export const isAbout = ({ attributes, message }: Published, { config }: Deployment): boolean => {
   const { validator, scope } = attributes;
   if (validator === config.id || message.split(/[^\w-]+/).includes(config.id)) return true;
   if (validator !== undefined) return false;

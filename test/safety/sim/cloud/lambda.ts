@@ -13,6 +13,7 @@ import { Keys } from '../../../../adapters/aws/kms/keys.ts';
 import { LeaseStore } from '../../../../adapters/aws/stores/lease.ts';
 import { Limits } from '../../../../adapters/aws/stores/hourly-limit.ts';
 import { Notify } from '../../../../adapters/aws/messaging/notify.ts';
+import { TopicPace } from '../../../../adapters/aws/messaging/pace.ts';
 import { Power } from '../../../../adapters/aws/fencing/power.ts';
 import { Outbox } from '../../../../adapters/aws/stores/outbox.ts';
 import { RelayLog } from '../../../../adapters/aws/stores/relay-log.ts';
@@ -34,6 +35,7 @@ import { LastHeads } from '../../../../functions/cache/last-heads.ts';
 import type { Deps } from '../../../../functions/middleware/deps.ts';
 import { withContract, type Action } from '../../../../functions/middleware/handler.ts';
 import { logger } from '../../../../functions/middleware/log.ts';
+import type { PlainMetric } from '../../../../functions/middleware/metrics.ts';
 import { noMetrics } from '../../../support/aws/fake-metrics.ts';
 import { noRemotePower } from '../../../support/power/remote-power.ts';
 import type { FakeProvider } from '../../../support/power/providers.ts';
@@ -152,8 +154,10 @@ const outageFaults: Readonly<Record<OutageFault, string>> = {
 export class Lambda {
   /** Set if the machines are rented; see rented.ts. */
   provider: FakeProvider | null = null;
-  /** The last value of each metric. No alarm reads them here. */
+  /** The last value of each metric. */
   readonly metrics = new Map<string, number>();
+  /** Every value, for checks/alarms.ts. */
+  readonly samples: { atMs: number; by: string; name: PlainMetric; value: number }[] = [];
   readonly settings = { dryRun: false, approvalRequired: false };
   readonly #options: LambdaOptions;
   /** One function for each running invocation, which ends it. */
@@ -194,7 +198,13 @@ export class Lambda {
       lastHeads: new LastHeads(),
       settings: { ...this.settings },
       singleOperator: false,
-      metrics: { ...noMetrics, add: (metric, value) => void this.metrics.set(metric, value) },
+      metrics: {
+        ...noMetrics,
+        add: (metric, value) => {
+          this.metrics.set(metric, value);
+          this.samples.push({ atMs: this.#options.scheduler.nowMs, by: name, name: metric, value });
+        },
+      },
       lease: new LeaseStore(read),
       records,
       limits: new Limits(read, 5),
@@ -212,7 +222,7 @@ export class Lambda {
       workflow: new Workflow({ client: clients.sfn, stateMachine }),
       executions: new Workflow({ client: clients.sfn, stateMachine }),
       decisionSender: new DecisionSender(clients.sfn),
-      notify: new Notify({ client: clients.sns, topic }),
+      notify: new Notify({ client: clients.sns, topic, pace: new TopicPace(table, proc.clock) }),
       slack: {
         post: async () => null,
         update: async () => false,

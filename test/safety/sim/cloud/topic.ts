@@ -8,12 +8,16 @@ export interface Published extends TopicMessage {
   readonly atMs: number;
 }
 
-type TopicHost = Pick<World, 'scheduler' | 'faults' | 'table' | 'log' | 'checkOutput'>;
+type TopicHost = Pick<World, 'scheduler' | 'faults' | 'table' | 'log' | 'checkOutput' | 'checker'>;
+
+/** Above this rate, SNS suspends an email subscription until somebody confirms it again. */
+const maxPerSecond = 10;
 
 /** SNS: what operators are notified of. */
 export class SimTopic {
   readonly published: Published[] = [];
   readonly #world: TopicHost;
+  #isSuspended = false;
 
   constructor(world: TopicHost) {
     this.#world = world;
@@ -30,7 +34,16 @@ export class SimTopic {
     );
     this.published.push({ atMs: this.#world.scheduler.nowMs, subject, message, attributes });
     this.#world.log(`People are told: ${subject}.`);
+    this.#checkRate();
     return { MessageId: '1' };
+  }
+
+  #checkRate(): void {
+    const { scheduler, checker } = this.#world;
+    const earlierMs = this.published.at(-1 - maxPerSecond)?.atMs ?? -Infinity;
+    if (this.#isSuspended || scheduler.nowMs - earlierMs >= 1_000) return;
+    this.#isSuspended = true;
+    checker.violateLiveness(`more than ${maxPerSecond} messages in a second suspend the email`);
   }
 
   listOpenPages(): Published[] {

@@ -1,4 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi, onTestFinished } from 'vitest';
+import { Directory } from '../../../../adapters/aws/directory.ts';
+import { isObstacleCode } from '../../../../core/problems/obstacles/kinds.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../../../core/view/status.ts';
 import { readSnapshot } from '../../../../functions/queries/snapshot.ts';
 import { amber } from '../../../support/core.ts';
@@ -58,10 +60,10 @@ const expectReported = async (world: World, { begin, cause, withinMs }: Decay): 
   return repair;
 };
 
-/** The rehearsal's next run is up to an hour away. */
+/** The rehearsal's next run is up to an hour away, and the next request to IAM up to a day. */
 const applyRepair = async (world: World, repair: Repair): Promise<void> => {
   repair();
-  skipHours(world, 1);
+  skipHours(world, findNotices(world, 'ApproversUnchecked').length > 0 ? 24 : 1);
   await runMinutes(world, 3);
 };
 
@@ -74,7 +76,8 @@ test.each(decays)('$name: is reported in time, shown, and resolved', async (deca
   expect(message.replaceAll(/^Seen since.*\n/gm, '')).toMatchSnapshot();
 
   const { obstacles, remarks, couldMove } = await readStatus(world);
-  expect(obstacles[0]?.code).toBe(decay.cause);
+  expect(remarks.map(({ code }) => code)).toContain(decay.cause);
+  expect(obstacles[0]?.code).toBe(isObstacleCode(decay.cause) ? decay.cause : undefined);
   for (const { text, command, blocks } of obstacles) {
     expect(message).toContain(text);
     expect(remarks).toContainEqual(expect.objectContaining({ text, command }));
@@ -82,7 +85,7 @@ test.each(decays)('$name: is reported in time, shown, and resolved', async (deca
   }
   // After a skip, the survey polls the guards before it writes its metrics.
   await advance(world, 20_000);
-  expect(world.lambda.metrics.get('CannotFailOver')).toBe(1);
+  expect(world.lambda.metrics.get('CannotFailOver')).toBe(obstacles.length === 0 ? 0 : 1);
 
   await applyRepair(world, repair);
   expect(listOpenCauses(world)).toEqual([]);
@@ -117,6 +120,19 @@ test('a custody key that stays disabled is one message a day for the whole fleet
   await runMinutes(world, 15);
   expect(listCauses(world.published)).toHaveLength(4);
   expect(listOpenCauses(world)).toEqual([]);
+});
+
+test('a permissions boundary that hides IAM causes one notice, and one request a day', async () => {
+  const world = await start(2);
+  await expectReported(world, getDecay('ApproversUnchecked'));
+  const directory = vi.spyOn(Directory.prototype, 'read');
+  onTestFinished(() => directory.mockRestore());
+  for (let halfDay = 0; halfDay < 4; halfDay += 1) {
+    skipHours(world, 12);
+    await runMinutes(world, 4);
+  }
+  expect(listCauses(world.published)).toEqual(['ApproversUnchecked']);
+  expect(directory).toHaveBeenCalledTimes(2);
 });
 
 test('a healthy fleet and a drain stay quiet, and a rehearsal creates no grant', async () => {

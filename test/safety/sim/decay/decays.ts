@@ -1,7 +1,7 @@
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import type { ClientInfo } from '../../../../core/guard/client.ts';
-import type { ObstacleCode } from '../../../../core/problems/obstacles/obstacle.ts';
+import type { ProblemCode } from '../../../../core/problems/kinds.ts';
 import { dayMs } from '../../../../core/safety/time.ts';
 import { clearBreaker, suspectAfter } from '../breaker.ts';
 import { connected } from '../cloud/network.ts';
@@ -17,7 +17,7 @@ export type Repair = () => void;
 
 export interface Decay {
   readonly name: string;
-  readonly cause: ObstacleCode;
+  readonly cause: ProblemCode;
   /** From its beginning to its notice, on the wall clock. */
   readonly withinMs: number;
   /** Strikes the stack, or the first validator and its current standby. */
@@ -198,8 +198,8 @@ export const decays: readonly Decay[] = [
   },
   {
     name: 'the survey loses its right to read IAM',
-    cause: 'CheckFailed',
-    withinMs: dayMs,
+    cause: 'ApproversUnchecked',
+    withinMs: continuousMs,
     begin: ({ iam }) => change(iam, 'isDenied', true),
   },
   {
@@ -239,7 +239,7 @@ export const prepareDecays = (world: World): void => {
 /** The notices and their daily repeats, without the resolutions. */
 export const findNotices = (
   world: World,
-  cause: ObstacleCode,
+  cause: ProblemCode,
   validator: string = world.config.id,
 ): Published[] =>
   world.published.filter(

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { itemKeys, toItem } from '../../../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../../../core/canonical.ts';
+import { homeVantage } from '../../../../core/watch/shard.ts';
 import { amber, birch } from '../../../support/core.ts';
 import { getScenario } from '../scenarios.ts';
 import { World } from '../world.ts';
@@ -42,6 +43,12 @@ const run = async (world: World): Promise<{ said: string[]; holders: string[] }>
     });
     scheduler.after(everyMs, 'schedule', invokeDrill);
   };
+  const invokeSurvey = (): void => {
+    void world.lambda.invoke('Survey', {}, undefined);
+    scheduler.after(60_000, 'schedule', invokeSurvey);
+  };
+  world.startWatch(homeVantage, 1_000);
+  scheduler.after(2_000, 'schedule', invokeSurvey);
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
   scheduler.after(5_000, 'schedule', invokeDrill);

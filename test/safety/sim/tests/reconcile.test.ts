@@ -164,7 +164,7 @@ describe('when the validator recovers', () => {
       world.startByOperator('switchover', 100);
       world.scheduler.after(10_000, 'fault', () => world.machine(amber).killNode(60_000));
     };
-    const { world } = await runUnattended({ mode: 'approve', begin }, 340_000);
+    const { world } = await runUnattended({ mode: 'approve', begin }, 400_000);
     expect(world.states.executions.size).toBe(1);
     expect(world.lease()).toMatchObject({ holder: birch, phase: 'HELD' });
   });

@@ -1,4 +1,4 @@
-import type { ObstacleCode } from '../../../../core/problems/obstacles/obstacle.ts';
+import type { ProblemCode } from '../../../../core/problems/kinds.ts';
 import { decays, findNotices, type Decay, type Repair } from '../decay/decays.ts';
 import type { World } from '../world.ts';
 
@@ -12,17 +12,17 @@ export interface Damage {
 }
 
 /** Two decays of one group undo each other, or one disables the check that would find the other. */
-const exclusiveCauses: readonly (readonly ObstacleCode[])[] = [
+const exclusiveCauses: readonly (readonly ProblemCode[])[] = [
   ['CustodyKeyDisabled', 'CustodyKeyDeleted', 'ReleaseRefused', 'RehearsalOverdue'],
   ['StopFenceFailed', 'FenceTestOverdue'],
   ['PowerFenceFailed', 'FenceTestOverdue'],
   ['VantagesLost', 'WatchStopped'],
-  ['NoApprover', 'CheckFailed'],
+  ['NoApprover', 'ApproversUnchecked'],
   ['ClientOutdated', 'ClientSetting'],
 ];
 
 /** A failover must succeed despite any other cause. */
-const blockingCauses: readonly ObstacleCode[] = [
+const blockingCauses: readonly ProblemCode[] = [
   'CustodyKeyDeleted',
   'CustodyKeyDisabled',
   'DryRun',
@@ -72,7 +72,7 @@ export class Ledger {
   }
 
   /** Whether a notice that Baton has not resolved names the cause and the validator. */
-  isReported(cause: ObstacleCode, validator?: string): boolean {
+  isReported(cause: ProblemCode, validator?: string): boolean {
     const { published } = this.#world;
     return findNotices(this.#world, cause, validator).some((notice) => {
       const { page } = notice.attributes;

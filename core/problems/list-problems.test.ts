@@ -25,19 +25,21 @@ import type { Attempt } from '../failover/attempts.ts';
 import { appendProtocols } from '../guard/builds.ts';
 import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { listFindings, type Concern, type StatusFinding } from './findings.ts';
+import type { Problem } from './problem.ts';
 import { buildValidatorStatus } from '../view/status.ts';
 
-const list = (change: SnapshotOverrides): StatusFinding[] => {
-  const snapshot = makeSnapshot(change);
-  return listFindings(snapshot, buildValidatorStatus(snapshot));
-};
+type Shown = Pick<Problem, 'level' | 'concern' | 'text' | 'command' | 'parts'>;
+
+const list = (change: SnapshotOverrides): Shown[] =>
+  buildValidatorStatus(makeSnapshot(change)).remarks.map(
+    ({ level, concern, text, command, parts }) => ({ level, concern, text, command, parts }),
+  );
 const finding = (
-  level: StatusFinding['level'],
-  concern: Concern,
+  level: Shown['level'],
+  concern: string,
   text: string,
   command: string | null,
-): StatusFinding => ({ level, concern, text, command });
+): Shown => ({ level, concern, text, command });
 const reporting = (holder: Partial<NodeReport>, standby: Partial<NodeReport> = {}) => ({
   reports: {
     [amber]: makeReport(holder),
@@ -55,7 +57,7 @@ const ended = (name: string, end: Partial<NonNullable<Attempt['end']>> = {}): At
   ...started,
   end: { name, what: 'No.', next: '', atMs: nowMs - 10_000, answeredBy: [], downMs: 1, ...end },
 });
-const pause = { by: robin, reason: 'Upgrade', atMs: 0 };
+const pause = { by: robin, reason: 'Upgrade', atMs: nowMs };
 const frozen = { open: [], last: 1, sentence: 'Frozen.' };
 const released = {
   lease: makeLease({ phase: 'RELEASED', claim: run('one') }),
@@ -66,7 +68,7 @@ const doctor = 'baton doctor hub-1';
 const failover = 'baton failover hub-1';
 const explain = 'baton explain one';
 
-test.each<[StatusFinding, SnapshotOverrides]>([
+test.each<[Shown, SnapshotOverrides]>([
   [
     finding('act', 'unreadable', wording('bad lease'), doctor),
     { readErrors: { malformed: 'bad lease', unreachable: false } },
@@ -164,7 +166,7 @@ test('a pending request is shown with its deadline', () => {
   ]);
 });
 
-test.each<[string, SnapshotOverrides, Concern[]]>([
+test.each<[string, SnapshotOverrides, string[]]>([
   ['has no standby by design', { config: makeConfig(withOneNode) }, []],
   ['is not enrolled', { lease: undefined, ...reporting({ armed: false }) }, []],
   ['has reports of unknown age', { notes: [] }, []],
@@ -178,13 +180,17 @@ test.each<[string, SnapshotOverrides, Concern[]]>([
     },
     [],
   ],
-  ['is inactive in an unsettled term', { verdict: 'inactive', ...released }, []],
-  ['is inactive without a lease', { verdict: 'inactive', lease: undefined }, []],
-  ['is inactive without a ready standby', { verdict: 'inactive', head: 200 }, []],
+  ['is inactive in an unsettled term', { verdict: 'inactive', ...released }, ['inactive']],
+  ['is inactive without a lease', { verdict: 'inactive', lease: undefined }, ['inactive']],
+  [
+    'is inactive without a ready standby',
+    { verdict: 'inactive', head: 200 },
+    ['short of a standby', 'inactive'],
+  ],
   [
     'is inactive in an interrupted move',
     { verdict: 'inactive', lease: fencing(), claimRunning: false },
-    ['stuck'],
+    ['stuck', 'inactive'],
   ],
   ['is being retired', { lease: fencing({ claim: endClaim }), claimRunning: false }, ['stuck']],
   ['has a silent holder in an unsettled term', { ...released, silent: [amber] }, ['stuck']],
@@ -291,7 +297,7 @@ describe('a stalled validator', () => {
     expect(stall(change)?.command).toBe(command);
   });
 
-  test.each<[string, SnapshotOverrides, StatusFinding['level']]>([
+  test.each<[string, SnapshotOverrides, Shown['level']]>([
     ['is paused', { pause }, 'look'],
     ['signs, and Watch will settle its term', { ...released, verdict: 'healthy' }, 'look'],
     [

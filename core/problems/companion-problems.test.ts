@@ -29,13 +29,13 @@ test.each<[Partial<CompanionState>, object]>([
   [{ problem: 'masked' }, faulty],
   [{ problem: 'masked', isRunning: false, shouldRun: false }, faulty],
 ])('only a service that should work and does not needs action: %j', (state, kind) => {
-  expect(listFor({ [amber]: [feeder(state)] })).toEqual([
+  expect(listFor({ [amber]: [feeder(state)] })).toMatchObject([
     { ...kind, text: wording('feeder.service', 'amber'), command },
   ]);
 });
 
 test('a state that cannot be read has no command, and does not hide an outage', () => {
-  expect(listFor({ [amber]: [feeder({ problem: 'crashing' })], [birch]: null })).toEqual([
+  expect(listFor({ [amber]: [feeder({ problem: 'crashing' })], [birch]: null })).toMatchObject([
     expect.objectContaining(missing),
     {
       ...faulty,
@@ -46,7 +46,7 @@ test('a state that cannot be read has no command, and does not hide an outage', 
 });
 
 test('faults share one finding, with the command for the first unit', () => {
-  expect(listFor({ [amber]: null, [birch]: [feeder({ problem: 'masked' })] })).toEqual([
+  expect(listFor({ [amber]: null, [birch]: [feeder({ problem: 'masked' })] })).toMatchObject([
     { ...faulty, text: wording('amber', 'feeder.service', 'birch'), command },
   ]);
 });

@@ -1,0 +1,158 @@
+import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
+import {
+  describeActiveStandby,
+  seemsToHaveKeys,
+  isHolderSuperseded,
+} from '../failover/readiness/distinct-keys.ts';
+import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
+import { endWithPeriod, formatDuration } from '../format.ts';
+import {
+  describeDifferentSettings,
+  isNamedByTerm,
+  listDifferentSettings,
+} from '../guard/settings-digest.ts';
+import { getTakeoverWait } from '../guard/takeover-wait.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { isMidMove } from '../safety/resumption.ts';
+import type { Evaluation } from './evaluation.ts';
+import type { Advice } from './kinds.ts';
+import { findUnproven } from './lockout.ts';
+import type { NodeView } from './nodes.ts';
+import type { Finding } from './problem.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+
+/** What is wrong with each node of a validator. */
+
+type NodeFinding = Omit<Finding, 'node'>;
+
+const getUnit = ({ validator }: ValidatorSnapshot): string => `baton-guard@${validator}.service`;
+
+/** The survey sees a Watch that has stopped within this time. */
+const watchedForMs = 60_000;
+
+/** Also during a drain or a quarantine: that is when an operator would stop the node. */
+export const listActiveStandbys = (
+  { config, lease, reports }: ValidatorSnapshot,
+  { nodes }: Evaluation,
+): Finding[] => {
+  if (!config || !lease || isMidMove(lease)) return [];
+  const holder = nodes.find((node) => node.holder)?.current ?? undefined;
+  return nodes
+    .filter((node) => !node.holder)
+    .flatMap(({ id, name }): Finding[] => {
+      const report = reports[id];
+      const advice = describeActiveStandby(config, { name, report }, holder);
+      const hasTakenOver = reportsDistress(report, 'KeysActive') && !seemsToHaveKeys(holder);
+      const code = hasTakenOver ? 'StandbySigning' : 'KeysOnStandby';
+      return advice ? [{ code, node: name, ...advice }] : [];
+    });
+};
+
+export const listOpenGates = (
+  { validator, lease }: ValidatorSnapshot,
+  { nodes }: Evaluation,
+): Finding[] => {
+  const open = nodes.filter(({ current }) => current?.signing).map(({ name }) => name);
+  if (!lease || open.length < 2) return [];
+  const text = `${open.join(' and ')} both report an open gate.`;
+  return [{ code: 'TwoGates', text, command: `baton doctor ${validator}` }];
+};
+
+const adviseOnSilence = (snapshot: ValidatorSnapshot, node: NodeView): Advice => {
+  const unproven = findUnproven(snapshot, node);
+  if (unproven?.lastResort) {
+    const { text, command } = unproven.lastResort;
+    return { text: `${unproven.text} ${text}`, command };
+  }
+  const { name, id } = node;
+  const waitMs = getTakeoverWait(snapshot.reports[id])?.remainingMs;
+  const text = waitMs
+    ? `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Only if it stays silent, on ${name}:`
+    : `The guard of ${name} is silent. Start the machine if it is down, and otherwise run on ${name}:`;
+  return { text, command: `sudo systemctl restart ${getUnit(snapshot)}` };
+};
+
+/** What keeps a standby out of every move is the obstacle StandbyNotReady. */
+const checkStandbySettings = (
+  { validator, config }: ValidatorSnapshot,
+  { name, current }: NodeView & { readonly current: NodeReport },
+): NodeFinding | null => {
+  const differences = config ? listDifferentSettings(config, current.build) : [];
+  if (differences.length === 0) return null;
+  const reason = describeDifferentSettings(validator, differences, current.build);
+  const text = `${name} is not ready for a switchover: ${reason}.`;
+  return { code: 'SettingsDiffer', text, command: `baton doctor ${validator}` };
+};
+
+/** The holder, or a member of an active-active validator. */
+const checkSigner = (
+  snapshot: ValidatorSnapshot,
+  { name, holder, current }: NodeView & { readonly current: NodeReport },
+): NodeFinding | null => {
+  const { validator, config, lease, watchAlive, atMs } = snapshot;
+  const showLog = `sudo journalctl -u ${getUnit(snapshot)} -n 50`;
+  if (holder && getKeyState(current) === 'own') {
+    const text = `The holder ${name} has its own key again, so no failover is possible. Correct whatever put it there. Then repeat the hand-over, which restarts the validator. On ${name}:`;
+    return { code: 'Distress', text, command: formatHandOver(validator, undefined) };
+  }
+  // The problem of the standby says that.
+  if (lease && isHolderSuperseded(snapshot.reports, lease.holder)) return null;
+  if (current.distress !== null) {
+    const text = `The guard of ${name} reports: ${endWithPeriod(current.distress)} On ${name}:`;
+    // Only Watch would notice that the planned work has failed.
+    const isPlanned = watchAlive === true && hasDistressTrait(current, 'planned');
+    const excusedUntilMs = isPlanned ? atMs + watchedForMs : undefined;
+    return { code: 'Distress', text, command: showLog, excusedUntilMs };
+  }
+  // The other members hide this one's failure from the chain.
+  if (config?.custody === 'gate' && current.signing && !current.synced) {
+    const text = `The node of the member ${name} does not respond or is behind the chain, so it misses duties. On ${name}:`;
+    return { code: 'Distress', text, command: showLog };
+  }
+  const differences = config && lease ? listDifferentSettings(config, current.build) : [];
+  if (!differences.some((setting) => isNamedByTerm(current.build, setting))) return null;
+  const text = `${name} still has the keys from before the last change, and gets the new ones with its next term. To cancel that change, run baton undo ${current.validator}. To finish it:`;
+  return { code: 'OldKeys', text, command: 'baton apply validators.yaml' };
+};
+
+/** Never advises restarting a node that is being fenced, or that a failover is about to fence. */
+const checkNode = (
+  snapshot: ValidatorSnapshot,
+  { health, couldMove }: Evaluation,
+  node: NodeView,
+): NodeFinding | null => {
+  const { validator, lease } = snapshot;
+  const { name, holder, guard, current } = node;
+  // Also if it is drained, quarantined or silent: it signs when its validator starts.
+  if (lease && !holder && getKeyState(snapshot.reports[node.id]) === 'own') {
+    const text = `The standby ${name} has its own key, so it can sign beside the holder, and no failover is possible. If it is gone, run baton node remove ${name} --validator ${validator} --gone. Otherwise, on ${name}:`;
+    return { code: 'Distress', text, command: formatHandOver(validator, undefined) };
+  }
+  // A machine that is drained or was fenced is expected to be down.
+  if (!holder && (node.drain !== null || node.quarantined)) return null;
+  if (holder && snapshot.running.length > 0) return null;
+  if (holder && (health === 'failing' || lease?.phase !== 'HELD')) {
+    if (guard !== 'silent' || couldMove.answer !== 'no') return null;
+    const unit = getUnit(snapshot);
+    const text = `The guard of ${name} is silent, and no other node can take over. Start the machine if it is down. A fence may have masked the guard. On ${name}:`;
+    const command = `sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`;
+    return { code: 'GuardSilent', text, command };
+  }
+  if (guard === 'silent' || guard === 'never reported') {
+    const isBeingAdded = guard === 'never reported' && !holder;
+    return { code: 'GuardSilent', ...adviseOnSilence(snapshot, node), isExpected: isBeingAdded };
+  }
+  if (!current) return null;
+  if (!lease || holder) return checkSigner(snapshot, { ...node, current });
+  return node.notReady === null ? checkStandbySettings(snapshot, { ...node, current }) : null;
+};
+
+export const listNodeFindings = (
+  snapshot: ValidatorSnapshot,
+  evaluation: Evaluation,
+  nodes: readonly NodeView[],
+): Finding[] =>
+  nodes.flatMap((node) => {
+    const finding = checkNode(snapshot, evaluation, node);
+    return finding ? [{ ...finding, node: node.name }] : [];
+  });
