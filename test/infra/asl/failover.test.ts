@@ -51,6 +51,7 @@ test('the candidate signs', async () => {
     'Planned',
     'Assess',
     'Assessed',
+    'CheckBeforeAsking',
     'RequestApproval',
     'Approved',
     'CheckRelease',
@@ -78,6 +79,16 @@ test('the candidate signs', async () => {
 test('a plan that needs no approval takes the term immediately', async () => {
   const { states } = await execute({ Assess: [{ ...proceed, approvalRequired: false }] });
   expect(states.slice(0, 5)).toEqual(['Planned', 'Assess', 'Assessed', 'CheckRelease', 'TakeTerm']);
+});
+
+test.each([
+  ['KeyMissing', false],
+  ['KeyServiceFailed', false],
+  ['Lambda.TooManyRequestsException', true],
+  ['InputInvalid', true],
+])('after a dry run that fails with %s, approvers are asked: %s', async (error, isAsked) => {
+  const { states } = await execute({ CheckBeforeAsking: [{ throws: error }] });
+  expect([states.includes('RequestApproval'), states.includes('CallPerson')]).toEqual([isAsked, !isAsked]);
 });
 
 describe("the self-test's throwaway validator", () => {
@@ -169,7 +180,7 @@ describe('a move that waits until nothing is due', () => {
   test("passes the previous result back to Assess, and Fence's wait starts at zero", async () => {
     const { result, states, calls, tookMs } = await execute(script);
     expect(result.status).toBe('SUCCEEDED');
-    expect(states.slice(5, 16)).toEqual([
+    expect(states.slice(6, 17)).toEqual([
       'CheckRelease',
       'TakeTerm',
       'Taken',

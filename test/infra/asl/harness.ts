@@ -59,6 +59,7 @@ const inputs = {
   RequestApproval: requestApproval.input,
   RequestAttestation: requestApproval.input,
   RequestCutApproval: requestApproval.input,
+  CheckBeforeAsking: checkRelease.input,
   CheckRelease: checkRelease.input,
   TakeTerm: takeTerm.input,
   Fence: fence.input,
@@ -133,6 +134,7 @@ export const exhausted = (options: Record<string, unknown>): Step => ({
 export const happy: Script = {
   Assess: [proceed],
   RequestApproval: [approved],
+  CheckBeforeAsking: [{ sentence: 'It would work.' }],
   CheckRelease: [{ sentence: 'It would work.' }],
   TakeTerm: [{ state: 'taken', ...driven, holder: amber, candidate: birch, sentence: 'Took.' }],
   Fence: [

@@ -14,6 +14,7 @@ const junction = 'Assessed';
 export const usualPath: readonly string[] = [
   'Assess',
   junction,
+  'CheckBeforeAsking',
   'RequestApproval',
   'CheckRelease',
   'TakeTerm',
@@ -27,8 +28,9 @@ export const usualPath: readonly string[] = [
 
 const captions: Readonly<Record<string, string>> = {
   Assess: 'probe again, pick a standby',
+  CheckBeforeAsking: 'rehearse the release',
   RequestApproval: 'wait for an approver',
-  CheckRelease: 'rehearse the release',
+  CheckRelease: 'rehearse it again',
   TakeTerm: 'raise the term',
   Fence: 'prove that the holder cannot sign',
   ReleaseKey: 'give the key to the standby',
