@@ -10,6 +10,7 @@ import { getNodeCode } from '../chains/registries/nodes.ts';
 import { invalidateTermRecord, TermRecordFile } from '../chains/shared/node/term-record.ts';
 import { StateFile } from '../chains/shared/signer/watermark-file.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
+import type { GuardFacts } from '../core/guard/facts.ts';
 import type { KeyFiles } from '../core/guard/key-files.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
@@ -194,6 +195,7 @@ export const createSharedParts = (
         findChangedSetting: ownKey.findChangedSetting,
         log,
         audit: signingUnit && (() => signingUnit.audit()),
+        writeFacts: (facts: GuardFacts) => records.writeFacts(config, facts, timeout()),
         write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
       };
       const follow = {

@@ -1,12 +1,19 @@
-import { expect, test } from 'vitest';
+import { expect, test, describe } from 'vitest';
+import { itemKeys } from '../../adapters/aws/stores/items.ts';
 import { unreadLaunch } from '../../chains/interface/node/launch.ts';
-import { checkClients } from '../../cli/operations/checks/check-client.ts';
+import { checkClients, checkStopFacts } from '../../cli/operations/checks/check-client.ts';
+import { appendProtocols } from '../../core/guard/builds.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
-import { amber, makeConfig } from '../../test/support/core.ts';
+import { amber, makeConfig, makeReport } from '../../test/support/core.ts';
+import { FakeWorld, never } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { watchClient } from './client-watch.ts';
 
-const withoutUnit = { readLaunch: async () => unreadLaunch, getHome: () => undefined };
+const withoutUnit = {
+  readLaunch: async () => unreadLaunch,
+  getHome: () => undefined,
+  writeFacts: async () => undefined,
+};
 
 test("the guard writes each change once, retries after a refusal, and keeps an unresponsive client's version", async () => {
   const versions = [null, '1', '1', '1', null, '2'];
@@ -95,4 +102,45 @@ test('a key that the client does not list is reported in place of settings that 
     stop.signal,
   );
   expect(written).toMatchObject([{ setting: missing }]);
+});
+
+describe("a guard's facts", () => {
+  const config = makeConfig();
+  const key = { validator: config.id, node: amber, build: 'b2' };
+  const setting = { state: 'on', sentence: 'It waits.', fix: 'Turn that off.' } as const;
+
+  test.each([
+    ['reach the doctor, although another setting fills the item of the client', 'b2', ['fail']],
+    ['do not count after a rollback of the guard', 'b1', []],
+  ])('%s', async (_, build, states) => {
+    const { records } = new FakeWorld();
+    const stop = new AbortController();
+    await watchClient(
+      {
+        ...withoutUnit,
+        chain: config.chain,
+        check: { release: async () => ({ name: 'n', version: '1' }), setting: () => setting },
+        audit: async () => ({ cause: 'x.service runs tmux' }),
+        write: (info) => records.writeClient(key, info),
+        writeFacts: (facts) => records.writeFacts(key, facts),
+        clock: { sleep: async () => stop.abort() },
+      },
+      stop.signal,
+    );
+    const clients = { [amber]: { value: await records.readClient(config.id, amber) } };
+    const reports = { [amber]: makeReport({ build: appendProtocols(build, 'Oxxx') }) };
+    const findings = await checkStopFacts({ records }, { config, clients, reports }, never);
+    expect(findings.map(({ state }) => state)).toEqual(states);
+  });
+
+  test('of a later release leave the known ones readable', async () => {
+    const { records, table } = new FakeWorld();
+    const stopObstacle = { cause: 'a', fix: 'b' };
+    const read = (client: object) => {
+      table.put(itemKeys.facts(config.id, amber), { build: 'b2', client });
+      return records.readFacts(makeReport({ build: appendProtocols('b2') }));
+    };
+    expect(await read({ stopObstacle, later: [1] })).toEqual({ stopObstacle });
+    expect(await read({ stopObstacle: 'another form' })).toEqual({});
+  });
 });

@@ -8,7 +8,8 @@ import {
   type ClientInfo,
   type StopObstacle,
 } from '../../core/guard/client.ts';
-import { noProofPrefix } from '../../core/compat/legacy-text.ts';
+import { noProofPrefix, toStopSetting } from '../../core/compat/legacy-text.ts';
+import type { GuardFacts } from '../../core/guard/facts.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 
@@ -27,14 +28,15 @@ interface ClientWatch {
   readonly getHome: () => string | undefined;
   readonly findChangedSetting?: () => Promise<ClientSetting | null>;
   readonly write: (info: ClientInfo) => Promise<void>;
+  readonly writeFacts: (facts: GuardFacts) => Promise<void>;
   readonly clock: Pick<Clock, 'sleep'>;
 }
 
-const toSetting = ({ cause, fix = 'check the unit' }: StopObstacle): ClientInfo['setting'] => ({
-  state: 'on',
-  sentence: `${noProofPrefix}${cause.slice(0, 400)}.`,
-  fix: `On that machine, ${fix} (docs/operations/machines.md#containers-and-start-scripts).`,
-});
+const toFacts = (obstacle: StopObstacle | null): GuardFacts => {
+  if (obstacle === null) return {};
+  const { cause, fix = 'check the unit' } = obstacle;
+  return { stopObstacle: { cause: cause.slice(0, 400), fix } };
+};
 
 const toUnreadable = (error: unknown): ClientSetting => ({
   state: 'unknown',
@@ -81,6 +83,7 @@ const addSetting = (known: ClientSetting | undefined, added: ClientSetting): Cli
 export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Promise<void> => {
   const { check, audit, log, chain, readLaunch, getHome, write, clock } = watch;
   let written: ClientInfo | undefined;
+  let writtenFacts: GuardFacts | undefined;
   let logged: string | null = null;
   while (!signal.aborted) {
     try {
@@ -93,7 +96,9 @@ export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Prom
         return written?.release;
       });
       let setting = await readClientSetting({ check, readLaunch, getHome });
-      if (obstacle !== null && setting?.state !== 'on') setting = toSetting(obstacle);
+      const facts = toFacts(obstacle);
+      if (facts.stopObstacle && setting?.state !== 'on')
+        setting = toStopSetting(facts.stopObstacle);
       if (setting?.state !== 'on') setting = (await findMissingKeys(watch)) ?? setting;
       const changed = await watch
         .findChangedSetting?.()
@@ -102,6 +107,8 @@ export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Prom
       const info = clientInfo.parse({ release: release ?? null, ...(setting && { setting }) });
       if (!isDeepStrictEqual(info, written)) await write(info);
       written = info;
+      if (!isDeepStrictEqual(facts, writtenFacts)) await watch.writeFacts(facts);
+      writtenFacts = facts;
     } catch (error) {
       // For example, an older stack rejects this item. The next round tries again.
       logFailure('Reporting the client', error);

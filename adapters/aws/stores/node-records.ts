@@ -5,8 +5,10 @@ import {
   type Quarantine,
   type QuarantineNotes,
 } from '../../../core/failover/fencing/quarantine.ts';
+import { isReportedAs } from '../../../core/guard/builds.ts';
 import { clientInfo, type ClientInfo } from '../../../core/guard/client.ts';
 import { companionStates, type CompanionState } from '../../../core/guard/companions.ts';
+import { guardFacts, type GuardFacts } from '../../../core/guard/facts.ts';
 import { keyFiles, type KeyFiles } from '../../../core/guard/key-files.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { nodeReport, type NodeReport } from '../../../core/safety/report.ts';
@@ -24,6 +26,8 @@ import { decodeReport } from '../../../core/compat/stored-report.ts';
 const clientItem = z.strictObject({ client: clientInfo });
 /** The attribute has this name because a node's policy lists the names that it may write. */
 const keyFilesItem = z.object({ client: keyFiles });
+/** `build` is that of its guard, because one that is rolled back leaves the item behind. */
+const factsItem = z.object({ client: guardFacts, build: z.string() });
 const companionsItem = z.object({ client: companionStates });
 /** `sequence` is that of the report with which the guard responded to a wake-up signal. */
 const lastDutyItem = z.object({ client: z.object({ sequence: z.number(), watermark }) });
@@ -115,6 +119,23 @@ export const nodeRecords = (table: Table) => ({
     signal?: AbortSignal,
   ): Promise<void> {
     await putItem(table, itemKeys.client(validator, node), { client }, null, signal);
+  },
+
+  /** The facts of the guard that wrote this report. An earlier release has none. */
+  async readFacts(
+    { validator, node, build }: NodeReport,
+    signal?: AbortSignal,
+  ): Promise<GuardFacts> {
+    const stored = await readParsed(table, itemKeys.facts(validator, node), factsItem, signal);
+    return stored && isReportedAs(stored.build, build) ? stored.client : {};
+  },
+
+  async writeFacts(
+    { validator, node, build }: NodeKey & Pick<NodeReport, 'build'>,
+    facts: GuardFacts,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(table, itemKeys.facts(validator, node), { client: facts, build }, null, signal);
   },
 
   async readKeyFiles(

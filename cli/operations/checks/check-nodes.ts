@@ -5,7 +5,7 @@ import { readCompanions } from '../../../functions/queries/companions.ts';
 import { createLoadReader } from '../../../functions/queries/placement.ts';
 import type { Context } from '../context.ts';
 import { readSingleOperator } from '../single-operator.ts';
-import { checkClients } from './check-client.ts';
+import { checkClients, checkStopFacts } from './check-client.ts';
 import { checkCompanions } from './check-companions.ts';
 import { checkKeyFiles } from './check-key-files.ts';
 import { checkMachineLoss } from './check-machine-loss.ts';
@@ -43,9 +43,10 @@ export const checkValidators = async (
     const { state, reports, machines: facts, isPrepared = false } = reading;
     if (!state || !facts) return [];
     const { config, lease } = state;
+    const latest = observedValue(reports)?.after ?? {};
     const [clients, companions] = await Promise.all([
       readClients(context, config),
-      readCompanions(context, observedValue(reports)?.after ?? {}, context.clock.timeout(readMs)),
+      readCompanions(context, latest, context.clock.timeout(readMs)),
     ]);
     const tests = observedValue(reading.fenceTest)?.results ?? [];
     const fences = lease && {
@@ -66,6 +67,11 @@ export const checkValidators = async (
       ...checkSwitchWarnings(config, tests),
       ...checkMachines(facts, config),
       ...checkClients(config, clients),
+      ...(await checkStopFacts(
+        context,
+        { config, clients, reports: latest },
+        context.clock.timeout(readMs),
+      )),
       ...checkCompanions(config, companions),
       ...(await checkKeyFiles(context, { config, isPrepared })),
       ...failover,

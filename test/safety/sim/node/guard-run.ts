@@ -502,6 +502,8 @@ export class GuardRun {
         ...(this.#ownKey && { findChangedSetting: this.#ownKey.findChangedSetting }),
         write: (info) =>
           records.writeClient(config, info, clock.timeout(config.timing.readTimeoutMs)),
+        writeFacts: (facts) =>
+          records.writeFacts(config, facts, clock.timeout(config.timing.readTimeoutMs)),
       },
       this.#stopper.signal,
     );
