@@ -19,6 +19,8 @@ export interface Assumptions {
   readonly emptyFill: EmptyFill;
   /** The alarms are created at minute 0. By default, their warm-up periods are over by then. */
   readonly isNewStack?: boolean;
+  /** Baton's metrics travel through logs, so each evaluation may lack the newest minute. */
+  readonly isLastMinuteLate?: boolean;
 }
 
 export const documented: Assumptions = { extraPoints: 2, emptyFill: 'fills' };
@@ -60,10 +62,14 @@ const getEvaluationRange = (
   const data = feed.get(toMetricKey(metric)) ?? [];
   const each = alarm.periodSeconds / 60;
   const points = alarm.criteria.evaluationPeriods + open.extraPoints;
+  // The first minute stands for all earlier ones.
+  const isLate = open.isLastMinuteLate && metric.namespace === 'Baton' && minute > 0;
+  const arrived = isLate ? minute : minute + 1;
   return Array.from({ length: points }, (_, at) => {
     // The window slides: its last period ends with this minute.
     const from = minute + 1 - (points - at) * each;
-    return aggregate(metric.statistic, data.slice(Math.max(0, from), Math.max(0, from + each)));
+    const to = Math.min(arrived, from + each);
+    return aggregate(metric.statistic, data.slice(Math.max(0, from), Math.max(0, to)));
   });
 };
 

@@ -105,7 +105,8 @@ describe('both settings notify and resolve alike, and essential pages no later',
       stack,
       feed: recordIncident(stack, lasting(fault)),
     }));
-    for (const assumptions of allAssumptions) {
+    const late = allAssumptions.map((assumptions) => ({ ...assumptions, isLastMinuteLate: true }));
+    for (const assumptions of [...allAssumptions, ...late]) {
       const [before = [], after = []] = runs.map(({ stack, feed }) =>
         listNotices(stack, feed, assumptions),
       );
@@ -114,7 +115,8 @@ describe('both settings notify and resolve alike, and essential pages no later',
       expect(after).toMatchObject(
         expected.map(({ severity, over }) => ({ alarm, severity, over })),
       );
-      const latest = alarm === 'MaintenanceDue' ? startMinute + 14 : expected[0]?.minute;
+      const dueMinute = startMinute + (assumptions.isLastMinuteLate ? 15 : 14);
+      const latest = alarm === 'MaintenanceDue' ? dueMinute : expected[0]?.minute;
       expect(after[0]?.minute).toBeLessThanOrEqual(latest ?? 0);
     }
   });

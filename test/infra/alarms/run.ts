@@ -30,6 +30,13 @@ export const playSeries = (
 ): string =>
   formatStates(play([alarm], toFeed(home, series.feed), series.states.length, assumptions), alarm);
 
+/** One minute longer, in which the last samples arrive. */
+const playLate = (sample: Series, alarm: Alarm, assumptions: Assumptions): string =>
+  playSeries({ ...sample, states: `${sample.states} ` }, alarm, {
+    ...assumptions,
+    isLastMinuteLate: true,
+  });
+
 export interface AlarmCounts {
   readonly alarms: number;
   readonly series: number;
@@ -58,6 +65,13 @@ export const checkAlarms = (): AlarmCounts => {
       if (other.indexOf('A') !== sample.states.indexOf('A')) {
         wrong.push(
           `${sample.alarm}, ${sample.about}, ${assumptions.extraPoints} points more, FILL ${assumptions.emptyFill}: ${other} fires differently from ${sample.states}`,
+        );
+      }
+      const late = playLate(sample, alarm, assumptions);
+      evaluations += late.length;
+      if (sample.states.endsWith('AA') && !late.includes('A')) {
+        wrong.push(
+          `${sample.alarm}, ${sample.about}, does not fire with a late last minute: ${late}`,
         );
       }
     }

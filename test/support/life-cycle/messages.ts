@@ -1,4 +1,4 @@
-import type { TopicMessage } from '../pages.ts';
+import { isPage, type TopicMessage } from '../pages.ts';
 import type { Arrangement } from './rows.ts';
 import type { OwnStepName, StepName } from './steps.ts';
 
@@ -13,15 +13,17 @@ const subjects = {
   switchover: /^switchover done/,
   failover: /^failover done/,
   refused: /^Refused /,
-  down: /: not signing$| is down$/,
+  down: /: not signing$| is (kept )?down$/,
   noMember: / is failing$/,
   noChain: / is (halted|unobservable)$/,
   missedDuties:
     /: (missing .*duties|missed a proposal|delinquent|votes are lagging|heading for a penalty|low rewards)/,
   distress: / is in distress$/,
+  standbySigns: / is signing on its standby$/,
   silentGuard: / is missing a guard$/,
 };
-type Label = keyof typeof subjects;
+/** `stopped` is `down` as a notice, which wakes nobody. */
+type Label = keyof typeof subjects | 'stopped';
 
 interface Expectation {
   /** Exactly once each. */
@@ -37,6 +39,7 @@ const expectOfFault = (arrangement: Arrangement, hasMoved: boolean): Expectation
   if (arrangement === 'active-active')
     return { required: [], allowed: ['distress', 'silentGuard'] };
   const outage: Label[] = ['down', 'distress', 'silentGuard', 'request'];
+  if (arrangement === 'stash') outage.push('standbySigns');
   // Without a standby that could sign, Baton says why it cannot fail over.
   if (arrangement !== 'standby') outage.push('refused');
   return hasMoved
@@ -49,7 +52,7 @@ const ofNewTerm: Expectation = { required: ['request', 'approved', 'switchover']
 const silence: Expectation = { required: [], allowed: [] };
 
 const ofOwnSteps: Readonly<Record<OwnStepName, Expectation>> = {
-  'protect at the terminal': { ...ofNewTerm, allowed: ['down'] },
+  'protect at the terminal': { ...ofNewTerm, allowed: ['stopped'] },
   // The nodes and the vantages are down during the upgrade.
   'change the chain id': {
     required: [],
@@ -76,24 +79,21 @@ const expectOf = (
 ): Expectation => {
   if (step in ofOwnSteps) return ofOwnSteps[step as OwnStepName];
   if (step === 'hand over') {
-    return {
-      required: [],
-      allowed: arrangement === 'active-active' ? ['down', 'noMember'] : ['down'],
-    };
+    return { required: [], allowed: ['stopped'] };
   }
   if (step === 'go back') return silence;
   if (!step.startsWith('switch')) return expectOfFault(arrangement, hasMoved);
   return {
     required: hasMoved ? ['request', 'approved', 'switchover'] : [],
-    // Baton pages while a standby has the active keys.
-    allowed: arrangement === 'stash' ? ['distress'] : [],
+    allowed: arrangement === 'stash' ? ['standbySigns'] : [],
   };
 };
 
-const toLabel = ({ subject }: TopicMessage): string =>
-  Object.entries(subjects).find(([, pattern]) =>
-    pattern.test(subject.replace(/^Baton: /, '')),
-  )?.[0] ?? subject;
+const toLabel = (message: TopicMessage): string => {
+  const subject = message.subject.replace(/^Baton: /, '');
+  const [label] = Object.entries(subjects).find(([, pattern]) => pattern.test(subject)) ?? [];
+  return label === 'down' && !isPage(message) ? 'stopped' : (label ?? message.subject);
+};
 
 export const judgeMessages = (
   facts: { arrangement: Arrangement; step: StepName | OwnStepName; hasMoved: boolean },

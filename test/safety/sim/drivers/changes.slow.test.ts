@@ -8,7 +8,10 @@ import { eip3076 } from '../../../../core/safety/watermark.ts';
 import { measureStep } from '../../../support/life-cycle/budgets.ts';
 import { waitForSigners } from '../../../support/life-cycle/check.ts';
 import type { Arrangement } from '../../../support/life-cycle/rows.ts';
+import { isPage } from '../../../support/pages.ts';
+import { listRaisedAlarms } from '../checks/alarms.ts';
 import { validator } from '../enrolment.ts';
+import { startDrain } from '../machines/commands.ts';
 import { jo, robin } from '../operators.ts';
 import { Prng } from '../prng.ts';
 import { advance } from '../unattended.ts';
@@ -129,6 +132,32 @@ describe('without a fault', () => {
     }),
   );
 });
+
+test.each(Object.entries(models).filter(([, { hasDistinctKeys }]) => !hasDistinctKeys))(
+  'planned work on %s pages nobody',
+  (_, model) =>
+    run(model, { arrangement: 'standby' }, async (operator, deployment) => {
+      const { world, machines } = deployment;
+      for (const options of [{}, { undo: true }]) {
+        const drain = startDrain(world, ['amber'], options);
+        await advance(world, 30 * 60_000, () => drain.isOver);
+        expect([drain.exitCode, deployment.holder.name]).toEqual([0, 'birch']);
+      }
+      // The installer waits until each client is ready.
+      await operator.changeTiming(120_000);
+      await advance(world, 60_000);
+      expect(await settle(deployment)).toBe(true);
+      // As an upgrade does.
+      for (const machine of machines) machine.restartGuard();
+      await advance(world, 4 * 60_000);
+      expect(await settle(deployment)).toBe(true);
+      const pages = world.published
+        .filter(isPage)
+        .filter(({ attributes }) => attributes['kind'] !== 'waiting');
+      expect(pages.map(({ message }) => message)).toEqual([]);
+      expect(listRaisedAlarms(world).filter((alarm) => alarm.isPage)).toEqual([]);
+    }),
+);
 
 test('a holder that is lost while its new term awaits approval is replaced', () =>
   run(signer, { arrangement: 'standby', setup: 'unanswered' }, async (operator, deployment) => {

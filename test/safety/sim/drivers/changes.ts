@@ -157,7 +157,7 @@ export class ChangingOperator {
   }
 
   /** Another policy for outages and another lease, and then what `baton node add` does. */
-  async changeTiming(): Promise<void> {
+  async changeTiming(restartMs = 10_000): Promise<void> {
     const { world, machines } = this.deployment;
     const onControlPlaneLoss = world.random.pick(['hold', 'stop']);
     this.edit('policy', { onControlPlaneLoss });
@@ -167,7 +167,7 @@ export class ChangingOperator {
     for (const machine of machines) {
       machine.guardFile = { ...machine.guardFile, onControlPlaneLoss, timing };
       machine.restartGuard();
-      await advance(world, 10_000);
+      await advance(world, restartMs);
     }
     const options = { reason: 'New timing.', wait: false };
     await this.environment.type(robin, (context) => renewTerm(context, validator, options));

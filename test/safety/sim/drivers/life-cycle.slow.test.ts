@@ -10,6 +10,7 @@ import { checkOutcome, runControl } from '../../../support/life-cycle/check.ts';
 import { beginLife, listNewMessages, type Life } from '../../../support/life-cycle/life.ts';
 import { rows, type Arrangement, type RowName } from '../../../support/life-cycle/rows.ts';
 import { listSteps, type StepName } from '../../../support/life-cycle/steps.ts';
+import { listLoneAlarms } from '../checks/alarms.ts';
 import { listAttempts } from '../on-call.ts';
 import { advance } from '../unattended.ts';
 import { cometbftMembers } from './clients/cometbft.ts';
@@ -99,7 +100,16 @@ const protect = (
       const [status] = (await run.life.environment.readStatus()).validators;
       expect(status?.duty?.wouldHaveFailedOver.filter(({ endedMs }) => !endedMs)).toEqual([]);
     }, 30_000);
+    await take(run, ['hand over'], () =>
+      run.life.environment.eventually(() => {
+        const { published } = deployment.world;
+        expect(published.at(-1)?.attributes['over'] ?? 'true').toBe('true');
+      }),
+    );
     await use(run);
+    // Long enough for an alarm on the last step.
+    await advance(deployment.world, 120_000);
+    expect(listLoneAlarms(deployment.world)).toEqual([]);
   });
 };
 
@@ -134,11 +144,7 @@ describe('proxies that cannot reach a healthy lnd', () => {
   const breakProxies = async ({ life, deployment: { world, network } }: Run, names: string[]) => {
     for (const name of names) network.brokenProxies?.add(name);
     await advance(world, 100_000);
-    // While one watcher replaces another, both may send the page, under one key.
-    const sent = listNewMessages(life).map(({ subject, attributes }) =>
-      JSON.stringify([subject, attributes]),
-    );
-    expect(new Set(sent).size).toBe(names.length - 1);
+    expect(listNewMessages(life)).toHaveLength(names.length - 1);
     expect(world.topic.listOpenPages()).toHaveLength(names.length - 1);
     life.knownMessages = world.published.length;
   };

@@ -2,6 +2,7 @@ import { parseArgs } from 'node:util';
 import { dayMs } from '../../../../core/safety/time.ts';
 import type { Deps } from '../../../../functions/middleware/deps.ts';
 import { isPage } from '../../../support/pages.ts';
+import { listLoneAlarms, listRaisedAlarms, type RaisedAlarm } from '../checks/alarms.ts';
 import { prepareDecays } from '../decay/decays.ts';
 import { minuteMs } from '../decay/schedules.ts';
 import { startFleet } from '../fleet.ts';
@@ -100,6 +101,26 @@ const checkHealthyMonth = ({ published, checker }: World): Record<string, number
   return counts;
 };
 
+/** These back up no message of Baton's: they fire when a function or the topic is out. */
+const heartbeatAlarms = ['WatcherSilent', 'SurveySilent'];
+
+/** Nobody answers the alert tests, so that alarm must fire. In a healthy month no other may. */
+const checkAlarms = (world: World, healthyUntilMs: number): Record<string, number> => {
+  const raised = listRaisedAlarms(world);
+  const isChore = ({ name }: RaisedAlarm): boolean => name === 'AlertDeliveryUntested';
+  const wrong = [
+    ...raised.filter((alarm) => alarm.atMs <= healthyUntilMs && !isChore(alarm)),
+    ...listLoneAlarms(world).filter(({ name }) => !heartbeatAlarms.includes(name)),
+  ];
+  for (const { name, setting, atMs } of wrong) {
+    world.checker.violateLiveness(`${name} (${setting}) fired by itself at ${atMs / 1_000} s`);
+  }
+  if (new Set(raised.filter(isChore).map(({ setting }) => setting)).size < 4) {
+    world.checker.violateLiveness('unanswered alert tests fired no alarm');
+  }
+  return { alarms: raised.filter(({ setting }) => setting === 'full').length };
+};
+
 /** Prune runs daily, so it must have revoked all but the last day's grants, and the old items. */
 const checkPruned = ({ kms, table, validators, checker }: World, earlyItems: readonly string[]) => {
   const pruned = earlyItems.filter((name) => !table.items.has(name)).length;
@@ -124,10 +145,12 @@ const simulateYear = async (seed: number, random: Prng, folder: string): Promise
   await year.run(1);
   await year.runUntil(healthyDays * dayMs);
   const healthyMonth = checkHealthyMonth(world);
+  const healthyUntilMs = world.scheduler.nowMs;
   const earlyApprovals = [...world.table.items.keys()].filter((name) =>
     name.startsWith('approval#'),
   );
   await year.runUntil(days * dayMs);
+  const alarms = world.violations.length === 0 && checkAlarms(world, healthyUntilMs);
   const left = world.violations.length === 0 && checkPruned(world, earlyApprovals);
   const { scheduler, violations, published } = world;
   scheduler.end();
@@ -143,6 +166,7 @@ const simulateYear = async (seed: number, random: Prng, folder: string): Promise
       ...year.counts,
       messages: published.length,
       healthyMonth,
+      ...alarms,
       ...left,
     }),
   );
