@@ -33,6 +33,14 @@ test('a duty that two vantages report counts once, and as done if either saw tha
   expect(second).toMatchObject({ recent: '++xo', duties: { vote: { at: 4, done: 2, missed: 2 } } });
 });
 
+test('the time of the last signature follows only new duties that were done, also in a reading', () => {
+  const first = applyDuties(emptyHealthRecord, [vote(1)], 'vote', 10);
+  const missed = applyDuties(first, [vote(1), vote(2, 1)], 'vote', 20);
+  const reading = { gauges: {}, conditions: {}, duties: [vote(3)] } as unknown as HealthReading;
+  const read = applyReading(missed, reading, { vantage: 'east', mainDuty: 'vote', nowMs: 30 });
+  expect([first, missed, read].map(({ signedMs }) => signedMs)).toEqual([10, 10, 30]);
+});
+
 test('the strip shows only the main duty, and only the latest', () => {
   const results = Array.from({ length: 100 }, (_, at) => vote(at));
   const epoch: DutyResult = { kind: 'vote', at: 100, done: 63, missed: 1 };

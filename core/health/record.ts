@@ -209,18 +209,22 @@ export const applyDuties = (
   record: HealthRecord,
   results: readonly DutyResult[],
   mainDuty: DutyKind | undefined,
+  nowMs: number,
 ): HealthRecord => {
   if (results.length === 0) return record;
   const duties = { ...record.duties };
   let { recent } = record;
+  let hasSigned = false;
   for (const result of results.toSorted((a, b) => a.at - b.at || a.missed - b.missed)) {
     const { kind, at, done, missed } = result;
     const totals = duties[kind] ?? { at: -1, done: 0, missed: 0 };
     if (at <= totals.at || done + missed === 0) continue;
     duties[kind] = { at, done: totals.done + done, missed: totals.missed + missed };
     if (kind === mainDuty) recent += toSymbol(result);
+    hasSigned ||= done > 0;
   }
-  return { ...record, duties, recent: recent.slice(-maxRecentDuties) };
+  const counted = { ...record, duties, recent: recent.slice(-maxRecentDuties) };
+  return hasSigned ? { ...counted, signedMs: nowMs } : counted;
 };
 
 export const healthIntervalMs = 60_000;
@@ -250,7 +254,7 @@ export const applyReading = (
   }: HealthReading,
   { vantage, mainDuty, nowMs }: { vantage: string; mainDuty: DutyKind; nowMs: number },
 ): HealthRecord => ({
-  ...applyDuties(applyConditions(record, conditions, nowMs), duties, mainDuty),
+  ...applyDuties(applyConditions(record, conditions, nowMs), duties, mainDuty, nowMs),
   ...(checks && { checks }),
   reading: {
     atMs: nowMs,

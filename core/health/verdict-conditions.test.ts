@@ -9,7 +9,7 @@ import {
   type ProbeState,
   type TrackedCondition,
 } from './record.ts';
-import { applyVerdict } from './verdict-conditions.ts';
+import { applyVerdict, type Preparation } from './verdict-conditions.ts';
 
 const probe = { details: '', head: 1, samples: [], uncounted: [], vantages: {}, memories: {} };
 
@@ -231,4 +231,17 @@ describe('a failover that Baton would have started', () => {
       { atMs: nowMs, head: 1 },
     ]);
   });
+});
+
+test.each<[Preparation | undefined, number, string]>([
+  [undefined, 0, 'critical'],
+  ['prepared', 1, 'warning'],
+  ['prepared', 2, 'critical'],
+  ['handed-over', 29, 'warning'],
+  ['handed-over', 30, 'critical'],
+])('a validator that is %s and has not signed for %i minutes is %s', (stage, minutes, severity) => {
+  const fail = (record: HealthRecord, atMs: number): HealthRecord =>
+    applyVerdict(record, { ...probe, state: 'failing', atMs }, stage);
+  const record = fail(fail(emptyHealthRecord, nowMs), nowMs + minutes * minuteMs);
+  expect(record.conditions).toMatchObject([{ type: 'NotSigning', severity }]);
 });

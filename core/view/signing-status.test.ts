@@ -3,12 +3,14 @@ import { makeOutage, nowMs } from '../../test/support/console.ts';
 import { fencing, makeConfig, makeLease, systemdChain } from '../../test/support/core.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import type { HistoryEvent } from '../failover/history.ts';
+import { emptyHealthRecord } from '../health/record.ts';
 import type { DisplayHealth } from '../problems/health.ts';
 import type { Outage } from '../watch/outage.ts';
 import {
   countMissed,
   describeHealth,
   describeOutage,
+  describeSeenHealth,
   describeSigner,
   findEnding,
   formatSigningStatus,
@@ -100,4 +102,14 @@ describe('an ending', () => {
     expect(findEnding({ status: 'SUCCEEDED', sentence: 'Done.' }, [])).toEqual(bare('Done.'));
     expect(findEnding({ status: 'ABORTED' }, [])).toEqual(bare(''));
   });
+});
+
+test.each([
+  [nowMs - 180_000, /04:09:\d\d/],
+  [undefined, /not been seen/],
+])('a healthy verdict is worded by the last signature that was counted: %s', (signedMs, seen) => {
+  const dutyHealth = { record: { ...emptyHealthRecord, signedMs } };
+  const sentence = describeSeenHealth({ ...makeFacts(), dutyHealth }, 'healthy', null);
+  expect(sentence).toMatch(seen);
+  expect(sentence).not.toContain('signs');
 });

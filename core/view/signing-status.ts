@@ -108,7 +108,10 @@ export const describeHealth = (
 
 type SeenFacts = HealthFacts & Pick<ValidatorSnapshot, 'dutyHealth'>;
 
-/** With few duties, a verdict stays healthy for minutes after the last signature. */
+/**
+ * With few duties, a verdict stays healthy for minutes after the last signature. Watch counts a duty
+ * some time after it was signed.
+ */
 export const describeSeenHealth = (
   facts: SeenFacts,
   health: DisplayHealth,
@@ -119,7 +122,7 @@ export const describeSeenHealth = (
   const signedMs = facts.dutyHealth?.record.signedMs;
   return signedMs === undefined
     ? `${facts.validator} has not been seen to miss a duty.`
-    : `${facts.validator} last signed at ${formatUtc(signedMs)}, as far as Baton has seen.`;
+    : `${facts.validator} last signed at ${formatUtc(signedMs)} or earlier, as far as Baton has seen.`;
 };
 
 /** The first lines of a message, which may be read long after it was written. */

@@ -160,6 +160,13 @@ describe('Reinstate after a failed release', () => {
     expect(world.lease).toMatchObject({ term: 3, phase: 'RELEASED', watermark: lastDuty });
   });
 
+  test('gives a repeated call the same answer, so that Verify accepts the old term', async () => {
+    const world = blindWorld();
+    const expected = { term: 3, baseline: { acceptsOldTerm: true } };
+    expect(await giveBack(world)).toMatchObject(expected);
+    expect(await giveBack(world)).toMatchObject(expected);
+  });
+
   test.each([
     ['is unknown', null, null],
     ['is below a signature on the chain', lastDuty, true],

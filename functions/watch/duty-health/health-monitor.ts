@@ -141,11 +141,8 @@ export class HealthMonitor {
   }
 
   #applyDuties(entry: Entry, duties: readonly DutyResult[]): void {
-    const counted = applyDuties(entry.record, duties, getMainDuty(entry.config));
-    const hasSigned = duties.some(
-      ({ kind }) => (counted.duties[kind]?.done ?? 0) > (entry.record.duties[kind]?.done ?? 0),
-    );
-    entry.record = hasSigned ? { ...counted, signedMs: this.#deps.clock.epochMs() } : counted;
+    const nowMs = this.#deps.clock.epochMs();
+    entry.record = applyDuties(entry.record, duties, getMainDuty(entry.config), nowMs);
   }
 
   find(validator: ValidatorId): ValidatorHealth | undefined {
