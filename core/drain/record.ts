@@ -50,7 +50,7 @@ const drain = z.object({
   end: drainEnd.optional(),
   /** The key of the last notice that was sent. */
   notified: z.string().optional(),
-  /** Random. Two watchers would otherwise store equal items, and both send that notice. */
+  /** Releases up to 0.5.0 claimed the notice with this. */
   notifier: z.string().optional(),
 });
 export type Drain = z.infer<typeof drain>;

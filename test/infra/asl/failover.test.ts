@@ -88,7 +88,10 @@ test.each([
   ['InputInvalid', true],
 ])('after a dry run that fails with %s, approvers are asked: %s', async (error, isAsked) => {
   const { states } = await execute({ CheckBeforeAsking: [{ throws: error }] });
-  expect([states.includes('RequestApproval'), states.includes('CallPerson')]).toEqual([isAsked, !isAsked]);
+  expect([states.includes('RequestApproval'), states.includes('CallPerson')]).toEqual([
+    isAsked,
+    !isAsked,
+  ]);
 });
 
 describe("the self-test's throwaway validator", () => {

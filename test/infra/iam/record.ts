@@ -419,7 +419,11 @@ const recordDrill = async (onCall: OnCall): Promise<void> => {
   };
   world.startWatch('home', 1_000);
   for (const atMs of [5_000, 45_000]) {
-    world.scheduler.after(atMs, 'schedule', () => void world.lambda.invoke('Survey', {}, undefined));
+    world.scheduler.after(
+      atMs,
+      'schedule',
+      () => void world.lambda.invoke('Survey', {}, undefined),
+    );
   }
   world.scheduler.after(46_000, 'schedule', checkForDrill);
   await runFor(world, 90_000);
