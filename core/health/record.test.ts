@@ -191,6 +191,7 @@ test('a reading is stored with its conditions and duties, if it has any', () => 
   expect(applyReading(emptyHealthRecord, full, options)).toEqual({
     conditions: [track()],
     recent: '+',
+    signedMs: 100,
     duties: { vote: { at: 7, done: 1, missed: 0 } },
     reading: { ...reading, nextMs: 12_000 },
   });

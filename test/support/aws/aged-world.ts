@@ -78,7 +78,7 @@ export class AgedWorld extends StoredWorld {
       await records.writeFenceIntent(v, t(term), { nonce: request }, undefined, attempt);
     }
     this.table.put(itemKeys.fenceProgress(v, term), {});
-    this.table.put(itemKeys.sentAlert(`machine-${incident}`, 'home'), {});
+    this.table.put(itemKeys.sentAlert(`page-${term}`, 'home'), {});
     this.lease = makeLease({ term: t(term), releasedTerm: t(term) });
     return this.release(term);
   }
