@@ -81,6 +81,12 @@ test('a vantage that lags does not count the start twice', () => {
   expect(measure(watch(steady, lags))).toEqual(near(60_000, 6_000));
 });
 
+test('a signature from before the gap does not end it', () => {
+  const isFirstProbe = ({ head }: GapRound) => (head >= 17 ? ({ check: 'signing' } as const) : {});
+  const gap = watch(steady, isFirstProbe);
+  expect(gap?.resume?.head).toBe(20);
+});
+
 test.each<[string, (round: GapRound) => Partial<GapRound>]>([
   ['the chain stood still', ({ head }) => ({ isStalled: head === 14 })],
   ['the last signature is unknown', ({ head }) => ({ stopped: { from: 1, to: head } })],

@@ -135,6 +135,8 @@ export const followGap = (before: Gap | undefined, round: GapRound): Gap | undef
   if (!known || known.resume) return known;
   if (round.isStalled) return { ...known, earlierMs: null };
   if (round.check !== 'signing') return known;
+  // A first probe takes a recent signature for signing, although it may be from before the gap.
+  if (round.lastSigned > 0 && round.lastSigned < known.stop.from) return known;
   const from = known.missed.head - known.landingBlocks;
   return { ...known, resume: toEdge(round, { from, to: round.lastSigned }) };
 };
