@@ -4598,14 +4598,6 @@ Resources:
                 Action: cloudwatch:PutMetricAlarm
                 Resource: !Sub arn:${AWS::Partition}:cloudwatch:${AWS::Region}:${AWS::AccountId}:alarm:${AWS::StackName}-self-test-*
                 Condition: { ForAnyValue:StringNotEquals: { cloudwatch:AlarmActions: [ !Ref Topic ] } }
-              - Sid: TakeTurn
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: ReadVantages
                 Effect: Allow

@@ -186,13 +186,15 @@ export const decisionSender = (): DecisionSender =>
 export const taskCanceller = (): TaskCanceller =>
   new TaskCanceller(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
 export const runbooks = (): string => readEnv('BATON_RUNBOOKS_URL');
+const topic = (): ConstructorParameters<typeof Notify>[0] => ({
+  client: clients.sns(),
+  topic: readEnv('BATON_TOPIC'),
+  runbooksUrl: runbooks(),
+});
 export const notify = (): Notify =>
-  new Notify({
-    client: clients.sns(),
-    topic: readEnv('BATON_TOPIC'),
-    runbooksUrl: runbooks(),
-    pace: new TopicPace(table(), clock()),
-  });
+  new Notify({ ...topic(), pace: new TopicPace(table(), clock()) });
+/** For the self-test, which sends one message and must leave no item behind. */
+export const unpacedNotify = (): Notify => new Notify(topic());
 let cachedSlackParameter: SlackParameter | undefined;
 export const slackSettings = (): SlackParameter =>
   (cachedSlackParameter ??= new SlackParameter({

@@ -41,6 +41,6 @@ export const makeMonitoring = (): Monitoring => {
     print: (message) => logger.info(message),
     logs: new Logs({ endpoint, region, credentials, clock: make.clock() }),
     cloudWatch: new CloudWatch(client),
-    notify: make.notify(),
+    notify: make.unpacedNotify(),
   };
 };

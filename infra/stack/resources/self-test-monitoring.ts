@@ -1,7 +1,7 @@
 /** What the self-test needs to check logs, metrics, alerts and vantages. */
 import { arn, getArn, ref, stack } from '../helpers/cloudformation.ts';
 import { allow, allowItems, deny, type Statement } from '../helpers/iam.ts';
-import { publishAlerts } from '../helpers/statements.ts';
+import { publishToTopic } from '../helpers/statements.ts';
 
 const testAlarms = arn('cloudwatch', `alarm:${stack}-self-test-*`);
 
@@ -35,6 +35,6 @@ export const checkMonitoring: readonly Statement[] = [
   deny('OnlyNotify', 'cloudwatch:PutMetricAlarm', testAlarms, {
     'ForAnyValue:StringNotEquals': { 'cloudwatch:AlarmActions': [ref('Topic')] },
   }),
-  ...publishAlerts,
+  publishToTopic,
   allowItems('ReadVantages', 'dynamodb:GetItem', ['fleet', 'config#*']),
 ];

@@ -101,7 +101,7 @@ export const unseen: Readonly<Record<string, string>> = {
   'StartOnAlarmRole TellPeople ':
     'the simulator has one validator, so the hourly limit never applies; see functions/watch/hourly-limit.integration.test.ts',
   ...Object.fromEntries(
-    ['StartOnAlarm', 'SelfTest', 'TakeRequest', 'AlertTest', 'Slack'].map((name) => [
+    ['StartOnAlarm', 'TakeRequest', 'AlertTest', 'Slack'].map((name) => [
       `${name}Role TakeTurn `,
       'the notifier makes this call before each message, and is recorded for the other functions',
     ]),
