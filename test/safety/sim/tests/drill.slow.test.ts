@@ -47,7 +47,8 @@ const run = async (world: World): Promise<{ said: string[]; holders: string[] }>
     void world.lambda.invoke('Survey', {}, undefined);
     scheduler.after(60_000, 'schedule', invokeSurvey);
   };
-  world.startWatch(homeVantage, 1_000);
+  // The holder misses the first blocks, while its client starts.
+  world.startWatch(homeVantage, 20_000);
   scheduler.after(2_000, 'schedule', invokeSurvey);
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
