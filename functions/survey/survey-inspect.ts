@@ -138,7 +138,7 @@ export class Inspector {
     if (snapshot.config?.kmsKey === undefined) checks['the custody key'] = this.#checkKey();
     if (isLeased(snapshot) && known.readsIam) {
       checks['the approvers'] = this.#checkApprovers(snapshot, hadQuorum).then((check) => {
-        if (check === 'denied') return { ApproversUnchecked: [{}], NoApprover: [] };
+        if (check === 'denied') return { ApproversUnchecked: [{}] };
         hadQuorum = check.hadQuorum;
         return { ApproversUnchecked: [], NoApprover: check.sightings };
       });
