@@ -79,7 +79,8 @@ test.each(decays)('$name: is reported in time, shown, and resolved', async (deca
   expect(remarks.map(({ code }) => code)).toContain(decay.cause);
   expect(obstacles[0]?.code).toBe(isObstacleCode(decay.cause) ? decay.cause : undefined);
   for (const { text, command, blocks } of obstacles) {
-    expect(message).toContain(text);
+    // The status is read later, and a guard's distress counts the seconds.
+    expect(message).toContain(text.replace(/\d+ s\.$/, ''));
     expect(remarks).toContainEqual(expect.objectContaining({ text, command }));
     expect(blocks && couldMove.answer !== 'no').toBe(false);
   }

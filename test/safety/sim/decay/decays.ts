@@ -246,5 +246,5 @@ export const findNotices = (
     ({ attributes, message }) =>
       attributes['cause'] === cause &&
       attributes['over'] === undefined &&
-      message.split(/[\s,]/).includes(validator),
+      message.split(/[\s,:.]/).includes(validator),
   );
