@@ -3,7 +3,7 @@ import { dayMs } from '../../../../core/safety/time.ts';
 import type { Deps } from '../../../../functions/middleware/deps.ts';
 import { isPage } from '../../../support/pages.ts';
 import { listLoneAlarms, listRaisedAlarms, type RaisedAlarm } from '../checks/alarms.ts';
-import { prepareDecays } from '../decay/decays.ts';
+import { continuousMs, prepareDecays } from '../decay/decays.ts';
 import { minuteMs } from '../decay/schedules.ts';
 import { startFleet } from '../fleet.ts';
 import { inSandbox } from '../operator/sandbox.ts';
@@ -104,13 +104,31 @@ const checkHealthyMonth = ({ published, checker }: World): Record<string, number
 /** These back up no message of Baton's: they fire when a function or the topic is out. */
 const heartbeatAlarms = ['WatcherSilent', 'SurveySilent'];
 
-/** Nobody answers the alert tests, so that alarm must fire. In a healthy month no other may. */
+/** The decay opens the breaker without the page of a real freeze, so the alarm precedes the notice. */
+const isAboutFreeze = ({ published }: World, alarm: RaisedAlarm): boolean =>
+  ['NeedsPerson', 'ValidatorNeedsHuman'].includes(alarm.name) &&
+  published.some(
+    ({ attributes, atMs }) =>
+      attributes['cause'] === 'FleetFrozen' &&
+      atMs > alarm.atMs &&
+      atMs < alarm.atMs + continuousMs,
+  );
+
+/** The validator was enrolled long ago, and first moves in its first drain. */
+const isFirstDrillDue = ({ name, atMs }: RaisedAlarm): boolean =>
+  name === 'DrillOverdue' && atMs < 10 * minuteMs;
+
+/** Nobody answers the alert tests, so that alarm must fire. Nothing else is due in a healthy month. */
 const checkAlarms = (world: World, healthyUntilMs: number): Record<string, number> => {
   const raised = listRaisedAlarms(world);
   const isChore = ({ name }: RaisedAlarm): boolean => name === 'AlertDeliveryUntested';
   const wrong = [
-    ...raised.filter((alarm) => alarm.atMs <= healthyUntilMs && !isChore(alarm)),
-    ...listLoneAlarms(world).filter(({ name }) => !heartbeatAlarms.includes(name)),
+    ...raised.filter(
+      (alarm) => alarm.atMs <= healthyUntilMs && !isChore(alarm) && !isFirstDrillDue(alarm),
+    ),
+    ...listLoneAlarms(world).filter(
+      (alarm) => !heartbeatAlarms.includes(alarm.name) && !isAboutFreeze(world, alarm),
+    ),
   ];
   for (const { name, setting, atMs } of wrong) {
     world.checker.violateLiveness(`${name} (${setting}) fired by itself at ${atMs / 1_000} s`);
