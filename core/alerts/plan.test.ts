@@ -146,9 +146,10 @@ describe('an alert is resolved', () => {
     expect(isOpen).toBe(!isOver);
   });
   test('with the last of its validators', () => {
-    const [first, second] = ['hub-1', 'hub-2'].map((validator) => ({ validator, tracked: paged }));
-    expect(findEndedAlerts([first!, second!], [second!])).toEqual([]);
-    expect(findEndedAlerts([second!], [])).toEqual([[second]]);
+    const first = { validator: 'hub-1', tracked: paged };
+    const second = { validator: 'hub-2', tracked: paged };
+    expect(findEndedAlerts([first, second], [second])).toEqual([]);
+    expect(findEndedAlerts([second], [])).toEqual([[second]]);
   });
 });
 

@@ -29,7 +29,8 @@ const toDrillSubject = (snapshot: ValidatorSnapshot): DrillSubject[] => {
     ...selectCounted(problems),
   ];
   const twoGates = problems.find(({ code }) => code === 'TwoGates');
-  const { concern = null } = twoGates ?? (health === 'inactive' ? undefined : blockers[0]) ?? {};
+  const blocker = health === 'inactive' ? undefined : blockers[0];
+  const concern = (twoGates ?? blocker)?.concern ?? null;
   return [{ config, lease, verdict: health, concern, history }];
 };
 

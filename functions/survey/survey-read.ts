@@ -17,8 +17,8 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
- * Reads the validators for `survey`, and checks them for two signers. A failed read of one validator never stops the
- * others.
+ * Reads the validators for `survey`, and checks them for two signers. A failed read of one
+ * validator never stops the others.
  */
 
 export const maxConcurrentValidators = 20;
