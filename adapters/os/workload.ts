@@ -1,29 +1,10 @@
 import { basename } from 'node:path';
-import * as z from 'zod';
+import { namePattern, type Launches } from '../../core/guard/launches.ts';
 
 /**
  * Determines what a unit launches, and so what must be stopped before a proof. infra/scripts/workload.sh
  * applies the same rule in shell; test/integration/documents/stop-cases.ts checks both.
  */
-
-const namePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
-const name = z.string().regex(namePattern, 'expected letters, digits, _, . and -');
-const declaredRuntime = {
-  runtime: z.enum(['docker', 'podman', 'nerdctl']),
-  /** The user that calls the runtime, if it is not the unit's user. */
-  user: name.optional(),
-};
-
-/** `launches` in the guard's file. */
-export const launches = z.union(
-  [
-    z.literal('processes'),
-    z.strictObject({ ...declaredRuntime, container: name }),
-    z.strictObject({ ...declaredRuntime, composeProject: name, composeService: name.optional() }),
-  ],
-  'expected "processes", {"runtime", "container"} or {"runtime", "composeProject", "composeService"}',
-);
-export type Launches = z.infer<typeof launches>;
 
 export interface ContainerTarget {
   /** The runtime's command. */

@@ -10,11 +10,11 @@ import type { ChainConfig } from '../../core/config/config.ts';
 import { regionName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import { companionUnit, maxCompanions } from '../../core/guard/companions.ts';
+import { launches } from '../../core/guard/launches.ts';
 import { parseListenAddress, type ListenAddress } from '../../core/listen-address.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
-import { launches } from '../../adapters/os/workload.ts';
 import { withFollowedIdentity } from './identity-file.ts';
 import { checkPeers, peers } from './peers.ts';
 

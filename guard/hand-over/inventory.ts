@@ -3,6 +3,7 @@ import { uptime } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { identifyFile, resolveLinks } from '../../adapters/os/client-files.ts';
+import { jsonFile } from '../../adapters/os/state-files.ts';
 import type { ClientLaunch, Obstacle } from '../../chains/interface/node/launch.ts';
 import type {
   ClientLayout,
@@ -18,7 +19,6 @@ import { KeyWalk, type FoundFile } from '../discovery/key-walk.ts';
 import { readMarker } from '../state/marker.ts';
 import { readRecord } from './record.ts';
 import { readSettings, settingsByPath } from './settings.ts';
-import { jsonFile } from './state-files.ts';
 
 /**
  * Whether the client on this node can sign without its guard, now or after its next start. The

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { ownership } from '../../adapters/os/owned-files.ts';
+import { jsonFile } from '../../adapters/os/state-files.ts';
 import { settingsChange } from './settings.ts';
-import { jsonFile } from './state-files.ts';
 
 /**
  * What the hand-over found and took, so that it can be continued and undone. Each entry is written

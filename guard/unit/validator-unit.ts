@@ -7,6 +7,7 @@ import {
 } from '../../chains/shared/node/unit-monitor.ts';
 import { formatObstacle, type StopObstacle } from '../../core/guard/client.ts';
 import { noProofPrefix } from '../../core/compat/legacy-text.ts';
+import type { Launches } from '../../core/guard/launches.ts';
 import { type Clock, type DurationMs, durationMs } from '../../core/safety/time.ts';
 import { Systemctl } from '../../adapters/os/commands.ts';
 import {
@@ -21,7 +22,6 @@ import {
   resolveWorkload,
   workloadProperties,
   type ContainerTarget,
-  type Launches,
   type ReadHead,
   type Workload,
 } from '../../adapters/os/workload.ts';

@@ -1,4 +1,4 @@
-import type { Launches } from '../../../adapters/os/workload.ts';
+import type { Launches } from '../../../core/guard/launches.ts';
 import type { FakeContainer, RuntimeFault } from './fake-runtime.ts';
 
 /** Cases in which a stop is or is not proven. The guard and the fence must agree on every case. */

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Launches } from '../../../adapters/os/workload.ts';
+import type { Launches } from '../../../core/guard/launches.ts';
 import { monotonicMs } from '../../../core/safety/time.ts';
 import type { LaunchHost } from '../../../guard/launch/host.ts';
 import { createLaunchReader } from '../../../guard/launch/read-launch.ts';

@@ -4,10 +4,10 @@ import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { itemKeys, toItem } from '../../../adapters/aws/stores/items.ts';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
+import type { Launches } from '../../../core/guard/launches.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { getScript } from '../../../local/aws/ssm.ts';
 import { formatFacts } from '../../../core/guard/installed-facts.ts';
-import type { Launches } from '../../../adapters/os/workload.ts';
 import {
   loadSsmDocument,
   makeEnvironment,

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type * as z from 'zod';
-import { replaceDurably } from '../../adapters/os/durable.ts';
+import { replaceDurably } from './durable.ts';
 import { tryParseJson } from '../../core/parse.ts';
 
 /** The JSON files that the inventory and the hand-over keep in the guard's state folder. */
