@@ -44,8 +44,9 @@ export const meansDown = (condition: TrackedCondition): boolean => {
 };
 
 /** To be expected of a validator that is down, and no reason to page again. */
-export const isSymptom = ({ type, severity }: TrackedCondition): boolean =>
-  missedDutyTypes.includes(type) || (type === 'PenaltyAhead' && severity !== 'critical');
+export const isSymptom = ({ type, severity, isVoting }: TrackedCondition): boolean =>
+  (missedDutyTypes.includes(type) && !isVoting) ||
+  (type === 'PenaltyAhead' && severity !== 'critical');
 
 /** One that has alerted by itself, as all did in earlier releases, keeps its own incident. */
 export const belongsToOutage = (condition: TrackedCondition): boolean =>

@@ -85,6 +85,8 @@ export interface Condition {
   readonly action: string;
   /** It alerts only once it has held this long. */
   readonly forMs?: number;
+  /** The validator votes meanwhile, so no outage explains it. */
+  readonly isVoting?: true;
   /** Each endpoint that is new here alerts once. */
   readonly endpoints?: string[];
 }

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { conditionTypes, type ConditionType } from '../config/health.ts';
 import { allVerdictStates } from '../watch/verdict.ts';
+import { countProposal, describeStreak, proposalStreak } from './proposal-streak.ts';
 import {
   dutyKinds,
   severities,
@@ -46,6 +47,7 @@ const trackedCondition = z.object({
   incident: conditionIncident.optional(),
   /** A reported outage explains it. Until then it alerts only if its severity rises. */
   explained: z.object({ severity, untilMs: z.number() }).optional(),
+  isVoting: z.literal(true).optional(),
   /** Identifies each endpoint that `VantageDown` is about. */
   endpoints: z.array(z.string()).optional(),
 });
@@ -124,6 +126,7 @@ const recordFields = z.object({
   conditions: z.array(trackedCondition),
   /** When Watch last counted a duty as done. */
   signedMs: z.number().optional(),
+  proposals: proposalStreak.optional(),
   /** One of `dutySymbols` for each recent duty, oldest first. */
   recent: z.string(),
   duties: z.partialRecord(z.enum(dutyKinds), dutyTotals),
@@ -213,7 +216,7 @@ export const applyDuties = (
 ): HealthRecord => {
   if (results.length === 0) return record;
   const duties = { ...record.duties };
-  let { recent } = record;
+  let { recent, proposals } = record;
   let hasSigned = false;
   for (const result of results.toSorted((a, b) => a.at - b.at || a.missed - b.missed)) {
     const { kind, at, done, missed } = result;
@@ -221,9 +224,18 @@ export const applyDuties = (
     if (at <= totals.at || done + missed === 0) continue;
     duties[kind] = { at, done: totals.done + done, missed: totals.missed + missed };
     if (kind === mainDuty) recent += toSymbol(result);
+    if (kind === 'proposal') {
+      const isVoting = recent.endsWith(dutySymbols.done);
+      proposals = countProposal(proposals, result, { isVoting, nowMs });
+    }
     hasSigned ||= done > 0;
   }
-  const counted = { ...record, duties, recent: recent.slice(-maxRecentDuties) };
+  const counted = {
+    ...record,
+    duties,
+    recent: recent.slice(-maxRecentDuties),
+    ...(proposals && { proposals }),
+  };
   return hasSigned ? { ...counted, signedMs: nowMs } : counted;
 };
 
@@ -237,6 +249,16 @@ export const isReadingOutdated = (readAtMs: number | null, nowMs: number): boole
 export const getNextReadingMs = (nowMs: number, intervalMs = healthIntervalMs): number => {
   const stepMs = Math.max(1_000, intervalMs);
   return (Math.floor(nowMs / stepMs) + 1) * stepMs;
+};
+
+/** A streak of missed proposals replaces what a chain's monitor says about the last one. */
+const applyStreak = (record: HealthRecord, conditions: Conditions, nowMs: number): HealthRecord => {
+  const streak = describeStreak(record.proposals, nowMs);
+  const hadStreak = record.conditions.some(({ isVoting }) => isVoting);
+  const { MissedProposal: ofMonitor = hadStreak ? null : undefined } = conditions;
+  const MissedProposal = streak ?? ofMonitor;
+  const all = MissedProposal === undefined ? conditions : { ...conditions, MissedProposal };
+  return applyConditions(record, all, nowMs);
 };
 
 export const applyReading = (
@@ -254,7 +276,7 @@ export const applyReading = (
   }: HealthReading,
   { vantage, mainDuty, nowMs }: { vantage: string; mainDuty: DutyKind; nowMs: number },
 ): HealthRecord => ({
-  ...applyDuties(applyConditions(record, conditions, nowMs), duties, mainDuty, nowMs),
+  ...applyStreak(applyDuties(record, duties, mainDuty, nowMs), conditions, nowMs),
   ...(checks && { checks }),
   reading: {
     atMs: nowMs,

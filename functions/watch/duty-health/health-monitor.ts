@@ -2,6 +2,7 @@ import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { RoundCache, type Chains } from '../../../chains/queries/index.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { hasNodes, type MonitoredConfig } from '../../../core/config/config.ts';
+import { describePrecedingMove, type LastMove } from '../../../core/health/proposal-streak.ts';
 import type { DutyResult } from '../../../core/health/reading.ts';
 import {
   applyDuties,
@@ -51,6 +52,7 @@ export interface HealthMonitorDeps {
     validator: ValidatorId,
     condition: TrackedCondition,
   ) => Promise<boolean>;
+  readonly readLastMove?: (validator: ValidatorId) => Promise<LastMove | undefined>;
   /** The key of the failover's incident, while a validator with nodes is down. */
   readonly getOutagePage?: (validator: ValidatorId) => string | undefined;
   /** The failover's verdict, for a validator with nodes. */
@@ -164,6 +166,7 @@ export class HealthMonitor {
   sendAlerts(signal: AbortSignal): Promise<void> {
     const { clock, notify, deliver, isHeld, isLateSymptom, getOutagePage } = this.#deps;
     return this.#runOnce('Sending health alerts', signal, async () => {
+      await this.#namePrecedingMoves();
       const fleet = this.list();
       const nowMs = clock.epochMs();
       const held = new Set<TrackedCondition>();
@@ -186,6 +189,25 @@ export class HealthMonitor {
         if (await isDelivered) for (const id of validators) this.updateRecord(id, update);
       }
     });
+  }
+
+  async #namePrecedingMoves(): Promise<void> {
+    const { clock, readLastMove } = this.#deps;
+    const isNew = ({ type, notified }: TrackedCondition): boolean =>
+      type === 'MissedProposal' && notified === undefined;
+    for (const { config, condition } of listUnreported(this.list(), clock.epochMs())) {
+      const move = isNew(condition) && (await readLastMove?.(config.id));
+      if (!move) continue;
+      this.updateRecord(config.id, (record) => {
+        const sentence = describePrecedingMove(record.proposals, move);
+        const conditions = record.conditions.map((tracked) =>
+          sentence !== null && isNew(tracked) && !tracked.message.endsWith(sentence)
+            ? { ...tracked, message: `${tracked.message} ${sentence}` }
+            : tracked,
+        );
+        return { ...record, conditions };
+      });
+    }
   }
 
   /** Resolves when no work is in progress. Abort the signal first to cancel it. */

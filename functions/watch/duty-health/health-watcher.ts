@@ -1,7 +1,7 @@
 import { logAndReturn, logFailure } from '../../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../../chains/queries/index.ts';
 import type { NoticeScope } from '../../../core/approvals/notice.ts';
-import { hasNodes, type MonitoredConfig } from '../../../core/config/config.ts';
+import { hasNodes, type MonitoredConfig, nodeName } from '../../../core/config/config.ts';
 import type { ConditionType } from '../../../core/config/health.ts';
 import { networkLabel } from '../../../core/config/networks.ts';
 import { getFirstHolder } from '../../../core/config/node-names.ts';
@@ -9,6 +9,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { getActivePause } from '../../../core/failover/limits/pause.ts';
 import { awaitsHandOver } from '../../../core/failover/readiness/own-key.ts';
 import { followsReportedOutage, isSymptom } from '../../../core/health/outage-conditions.ts';
+import type { LastMove } from '../../../core/health/proposal-streak.ts';
 import type { DutyResult } from '../../../core/health/reading.ts';
 import type { HealthRecord, TrackedCondition } from '../../../core/health/record.ts';
 import { isHeldByPause, isHeldByVerdict } from '../../../core/health/stored.ts';
@@ -97,6 +98,7 @@ export class HealthWatcher {
       scheduler: options.scheduler,
       getVerdict: (id) => this.#probed.get(id)?.state,
       readPreparation: (id) => this.#readPreparation(id),
+      readLastMove: (id) => this.#readLastMove(id),
       load: (id) => this.#load(id),
       isHeld: (id, { type }) => this.#isHeld(id, type),
       isLateSymptom: (id, condition) => this.#isLateSymptom(id, condition),
@@ -279,6 +281,19 @@ export class HealthWatcher {
       return report && !awaitsHandOver(report) ? 'handed-over' : 'prepared';
     };
     return read().catch(logAndReturn(`Reading whether ${id} is being handed over`, undefined));
+  }
+
+  async #readLastMove(id: ValidatorId): Promise<LastMove | undefined> {
+    const { records, lease: leases } = this.#deps;
+    const config = this.#probed.get(id)?.config;
+    if (!config || !hasNodes(config)) return undefined;
+    const [history = [], lease] = await Promise.all([
+      records.readHistory(id, this.#invocationSignal),
+      leases.read(id, this.#invocationSignal),
+    ]).catch(logAndReturn(`Reading the last move of ${id}`, []));
+    if (history.length === 0 || !lease) return undefined;
+    const atMs = Math.max(...history.map((move) => move.atMs));
+    return { atMs, holder: nodeName(config, lease.holder) };
   }
 
   /** A held alert stays due, and is sent if its condition outlasts the pause or the outage. */
