@@ -8,6 +8,7 @@ import { BatonError } from '../core/errors.ts';
 import { endWithPeriod } from '../core/format.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
+import { ignoreRootAwsSettings } from './aws/credentials.ts';
 import { runInstallerCommand } from './check.ts';
 import { getListenAddress, loadGuardConfig, type GuardConfig } from './config/config.ts';
 import {
@@ -88,6 +89,7 @@ const main = async (): Promise<void> => {
   }
   const configFile = resolve(values.config ?? '/etc/baton/validator.json');
   const config = loadGuardConfig(configFile);
+  if (!isDrill(config, process.env['BATON_ROOT'])) ignoreRootAwsSettings(config, process.env);
   if (values['hash-settings']) {
     process.stdout.write(`${hashSettings(config)}\n`);
     return;

@@ -87,6 +87,26 @@ export const createRenewingProvider = ({
   };
 };
 
+/** The variables with which the SDK would look for credentials elsewhere, or send them there. */
+const foreignVariables =
+  /^AWS_(PROFILE|ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|WEB_IDENTITY_TOKEN_FILE|CONTAINER_\w+|ENDPOINT_URL)$/;
+
+/**
+ * An EC2 node's role trusts only the instance's own credentials, but the SDK prefers whatever root
+ * has configured, such as a key and an endpoint for uploading snapshots.
+ */
+export const ignoreRootAwsSettings = (
+  { node }: Pick<GuardConfig, 'node'>,
+  env: NodeJS.ProcessEnv,
+): void => {
+  if (!node.startsWith('i-') || env['AWS_EC2_METADATA_DISABLED'] === 'true') return;
+  for (const name of Object.keys(env)) {
+    if (foreignVariables.test(name)) Reflect.deleteProperty(env, name);
+  }
+  env['AWS_SHARED_CREDENTIALS_FILE'] = '/dev/null';
+  env['AWS_CONFIG_FILE'] = '/dev/null';
+};
+
 /** The credentials of the configured role, or else the machine's own. */
 export const fetchCredentials = async (
   { role, node }: Pick<GuardConfig, 'role' | 'node'>,

@@ -17,6 +17,7 @@ import type { SignIn } from '../../integration/accounts/profiles.ts';
 import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
 import { root } from '../../repo/docs/extract-commands.ts';
 import { RigMachine } from './machine.ts';
+import { startMetadataService } from './metadata-service.ts';
 import { removeGroup } from './node.ts';
 import { rootfs } from './rootfs.ts';
 import { SshClient } from './ssh.ts';
@@ -29,9 +30,6 @@ import { SsmPrograms, runAsAgent } from './ssm-programs.ts';
 
 type Account = Awaited<ReturnType<typeof startEmptyAccount>>;
 type StationMachine = Pick<RigMachine, 'run' | 'initPid' | 'powerOff'> & Partial<LocalMachine>;
-
-/** This file replaces EC2's metadata service. */
-const instanceCredentials = '/etc/instance-credentials';
 
 const buildCloudInitScript = (id: string): string => {
   const { account: accountId, region } = homeSite;
@@ -57,6 +55,7 @@ export class Workstation {
     restart: (name) => this.aws.inventory.restartAgent(this.#getId(name)),
     register: (name, args) => this.#register(name, args),
   });
+  readonly #metadata = new Map<string, Awaited<ReturnType<typeof startMetadataService>>>();
   readonly #usedIds = new Set<string>();
   readonly #machines = new Map<string, { id: string; machine: StationMachine }>();
   readonly #signIns = new Map<string, SignIn>();
@@ -109,9 +108,21 @@ export class Workstation {
   }
 
   /** The servers on this loopback that a machine must reach. */
-  async listUrls(): Promise<string[]> {
+  async listUrls(name: string): Promise<string[]> {
     const urls = Object.values(this.aws.endpoints).filter((value) => URL.canParse(value));
-    return [...new Set(urls), await this.#ssmPrograms.listen()];
+    return [...new Set(urls), await this.#ssmPrograms.listen(), await this.#serveMetadata(name)];
+  }
+
+  async #serveMetadata(name: string): Promise<string> {
+    const getProfile = () => {
+      const id = this.#getId(name);
+      const { account, role } = this.aws.inventory.records.get(id) ?? {};
+      const arn = `arn:aws:sts::${account}:assumed-role/${role}/${id}`;
+      return role === undefined ? undefined : { role, ...this.aws.cloud.credentials(arn) };
+    };
+    const service = this.#metadata.get(name) ?? (await startMetadataService(getProfile));
+    this.#metadata.set(name, service);
+    return service.url;
   }
 
   /** Sets variables for the commands that follow. */
@@ -166,7 +177,8 @@ export class Workstation {
   /** Points a running machine's services at the account. */
   async attach(name: string, id: string, machine: StationMachine): Promise<void> {
     this.#machines.set(name, { id, machine });
-    const variables = Object.entries(this.#buildEnv(id)).map((pair) => pair.join('='));
+    await this.#serveMetadata(name);
+    const variables = Object.entries(this.#buildEnv(name)).map((pair) => pair.join('='));
     await this.on(
       name,
       `echo DefaultEnvironment=${variables.join(' ')} >>/etc/systemd/system.conf
@@ -181,7 +193,7 @@ export class Workstation {
   async allowSsh(name: string): Promise<void> {
     const { id = '', machine } = this.#machines.get(name) ?? {};
     if (!machine) throw new Error(`${name} has not booted`);
-    await this.#ssh.connect(name, machine, this.#buildEnv(id));
+    await this.#ssh.connect(name, machine, this.#buildEnv(name));
     await this.on(name, await this.#ssmPrograms.buildInstallScript(name));
     // The machine would otherwise describe the hardware that the rig runs on.
     await this.on(name, '[ ! -d /sys/class/dmi ] || mount -t tmpfs none /sys/class/dmi');
@@ -192,8 +204,9 @@ export class Workstation {
 
   /** Runs a script as root on a machine, and returns its standard output. */
   async on(name: string, script: string): Promise<string> {
-    const { id, machine } = this.#machines.get(name) ?? {};
-    const result = await machine?.run(script, this.#buildEnv(id ?? ''), 120_000);
+    const result = await this.#machines
+      .get(name)
+      ?.machine.run(script, this.#buildEnv(name), 120_000);
     return (result?.stdout ?? '').trim();
   }
 
@@ -214,6 +227,7 @@ export class Workstation {
       this.#ssmPrograms.close(),
       this.#identityCenter?.close(),
     ]);
+    for (const { close } of this.#metadata.values()) close();
     removeGroup(basename(this.dir));
     rmSync(this.dir, { recursive: true, force: true });
   }
@@ -234,10 +248,10 @@ export class Workstation {
 
   /** @returns the variables by which the agent tells a script where it has put them. */
   async #writeCredentials(name: string, arn: string): Promise<Record<string, string>> {
-    const isEc2 = this.#getId(name).startsWith('i-');
-    const file = isEc2 ? instanceCredentials : '/root/.aws/credentials';
+    if (this.#getId(name).startsWith('i-')) return {};
+    const file = '/root/.aws/credentials';
     const readProfile = `jq -r '.Profile.ShareProfile // ""' ${agentFiles.settings}`;
-    const named = isEc2 ? '' : await this.on(name, readProfile);
+    const named = await this.on(name, readProfile);
     const profile = named || 'default';
     await this.on(
       name,
@@ -249,9 +263,11 @@ export class Workstation {
     return { AWS_SHARED_CREDENTIALS_FILE: file, ...(named && { AWS_PROFILE: named }) };
   }
 
-  #buildEnv(id: string): Record<string, string> {
-    const file = id.startsWith('i-') ? { AWS_SHARED_CREDENTIALS_FILE: instanceCredentials } : {};
-    return { ...this.aws.endpoints, ...file };
+  #buildEnv(name: string): Record<string, string> {
+    const url = this.#metadata.get(name)?.url;
+    if (url === undefined || !this.#getId(name).startsWith('i-')) return this.aws.endpoints;
+    const { AWS_EC2_METADATA_DISABLED: _, ...endpoints } = this.aws.endpoints;
+    return { ...endpoints, AWS_EC2_METADATA_SERVICE_ENDPOINT: url };
   }
 
   #createAgent(id: string): LocalMachine | undefined {
@@ -268,7 +284,7 @@ export class Workstation {
         const credentials = await this.#writeCredentials(name, arn);
         const job = Buffer.from(given['SSM_Job'] ?? '', 'base64url').toString();
         this.jobs.push(`${name} ${/^act=(.*)/m.exec(job)?.[1]}`);
-        const env = { ...this.#buildEnv(id), ...credentials, ...given };
+        const env = { ...this.#buildEnv(name), ...credentials, ...given };
         const result = await runAsAgent(booted.machine, { script, env, limitMs });
         this.ssmTraffic.push(script, ...Object.values(given), job, result.stdout, result.stderr);
         return result;

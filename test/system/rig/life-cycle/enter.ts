@@ -3,6 +3,7 @@ import { parse, stringify } from 'yaml';
 import { homeSite } from '../../../../local/aws/sites.ts';
 import { Guide } from '../../../support/guide.ts';
 import type { Deployment } from './deployment.ts';
+import type { Machine } from './machine.ts';
 import { matchClient } from './set-up.ts';
 
 /** From an empty account to a protected validator, with the manual's single commands. */
@@ -20,13 +21,21 @@ const readManual = ({ setUp }: Deployment): Guide => {
   return manual;
 };
 
+/** As `aws configure` leaves them, for uploading snapshots to another provider. */
+const configureRootsTools = (machine: Machine): void => {
+  const key = 'aws_access_key_id=AKIASNAPSHOTS\naws_secret_access_key=other';
+  machine.write('/root/.aws/credentials', `[default]\n${key}\n`, 0o600);
+  machine.write('/root/.aws/config', '[default]\nuse_fips_endpoint=true\n', 0o600);
+};
+
 const startMachines = async (deployment: Deployment): Promise<void> => {
   const { usesProtect, row, station, setUp, machines } = deployment;
   for (const machine of machines) {
-    for (const url of await station.listUrls()) machine.forward(url);
+    for (const url of await station.listUrls(machine.name)) machine.forward(url);
     await machine.boot();
     await station.attach(machine.name, row.isOutsideEc2 ? `m${machine.id}` : machine.id, machine);
     await station.allowSsh(machine.name);
+    if (!row.isOutsideEc2) configureRootsTools(machine);
     if (!usesProtect) station.aws.inventory.restartsAgent.add(machine.id);
     await setUp.installClient(machine);
   }
