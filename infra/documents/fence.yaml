@@ -357,7 +357,7 @@ mainSteps:
             done
             [ "$observed" != 'wrong :processes' ] || obstacle="$unit ran a container runtime: $declare_container"
           fi
-          printable() { printf '%s' "$1" | tr -cd "A-Za-z0-9 .,:=@_/()'\$-" | head -c 300; }
+          printable() { printf '%s' "$1" | tr -cd "][A-Za-z0-9 .,:=@_/()'\$-" | head -c 300; }
           # --- End of the shared block.
           # A validator that has its own key signs without its guard, and may keep that key in its container.
           if [ -e "$state/own-key" ]; then guard_signs=no disposable=no; fi

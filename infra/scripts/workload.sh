@@ -282,5 +282,5 @@ elif [ -z "$obstacle" ]; then
   done
   [ "$observed" != 'wrong :processes' ] || obstacle="$unit ran a container runtime: $declare_container"
 fi
-printable() { printf '%s' "$1" | tr -cd "A-Za-z0-9 .,:=@_/()'\$-" | head -c 300; }
+printable() { printf '%s' "$1" | tr -cd "][A-Za-z0-9 .,:=@_/()'\$-" | head -c 300; }
 # --- End of the shared block.
