@@ -83,6 +83,8 @@ const createLeaseGuard = (
         isStopConfirmed: () => unit.isStopConfirmed(),
         startsWithoutKey: lifecycle.ownKey.isKeyless,
         readLaunch: lifecycle.ownKey.readLaunch,
+        publishFacts: parts.publishFacts,
+        runOutside: parts.runOutside,
         maySign,
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),
@@ -134,8 +136,9 @@ const createMemberGuard = (
     publicKey: string | null;
   },
 ): Runnable => {
+  const parts = createSharedParts(config, notify, lifecycle);
   const { caller, table, follower, state, watchdog, reporter, memberTable, withClientWatch, unit } =
-    createSharedParts(config, notify, lifecycle);
+    parts;
   const arbiter = new ArbiterStore(table);
   const guard = new MemberGuard({
     config,
@@ -151,6 +154,8 @@ const createMemberGuard = (
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),
         readLaunch: lifecycle.ownKey.readLaunch,
+        publishFacts: parts.publishFacts,
+        runOutside: parts.runOutside,
         claim: (claim, signal) => arbiter.claim(claim, signal),
         readArbiter: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
         restart: () => unit.restart(config.unit),

@@ -1,24 +1,26 @@
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { kms } from '../adapters/aws/clients.ts';
-import { Keys } from '../adapters/aws/kms/keys.ts';
 import { LeaseStore } from '../adapters/aws/stores/lease.ts';
 import { MemberStore } from '../adapters/aws/stores/members.ts';
 import { createRecords } from '../adapters/aws/stores/records.ts';
 import { TableCheck } from '../adapters/aws/stores/table.ts';
+import type { ClientState } from '../chains/interface/node/client-check.ts';
 import { getNodeCode } from '../chains/registries/nodes.ts';
 import { invalidateTermRecord, TermRecordFile } from '../chains/shared/node/term-record.ts';
 import { StateFile } from '../chains/shared/signer/watermark-file.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
-import type { GuardFacts } from '../core/guard/facts.ts';
 import type { KeyFiles } from '../core/guard/key-files.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../adapters/os/clock.ts';
 import { connectToAws, requireRegion } from './aws/aws-connection.ts';
+import { watchKmsRoute } from './aws/kms-route.ts';
+import { createLaunchHost } from './launch/host.ts';
 import type { Succession } from './machine/succession.ts';
 import { watchClient } from './reporting/client-watch.ts';
+import { FactsPublisher } from './reporting/facts-publisher.ts';
+import { watchFeeRecipients } from './reporting/fee-watch.ts';
 import type { StartCheck } from './unit/checked-unit.ts';
 import { superviseCompanions } from './companions/host.ts';
 import type { CompanionSupervisor } from './companions/supervisor.ts';
@@ -96,11 +98,10 @@ export const createSharedParts = (
   { restartGuard, ownKey }: Lifecycle,
 ) => {
   const region = requireRegion(config);
-  const { table, caller } = connectToAws(config, { region, log });
+  const { table, keys, caller } = connectToAws(config, { region, log });
   const records = createRecords(table);
   const lease = new LeaseStore(table);
   const { stateDir } = config.paths;
-  const keys = new Keys({ client: kms({ region, ...caller }), keyId: config.keyId });
   const state = new StateFile(join(config.paths.stateDir, 'watermark.json'));
   const watchdog = new Watchdog({
     clock: systemClock,
@@ -169,6 +170,9 @@ export const createSharedParts = (
     readHighestTerm: () => readHighestTerm(stateDir),
     onTableRolledBack: restartGuard,
   });
+  const facts = new FactsPublisher(systemClock, (all) =>
+    records.writeFacts(config, all, timeout()),
+  );
   let companions: CompanionSupervisor | undefined;
   const withClientWatch = (
     guard: Pick<Guard, 'run' | 'gateState'>,
@@ -195,7 +199,7 @@ export const createSharedParts = (
         findChangedSetting: ownKey.findChangedSetting,
         log,
         audit: signingUnit && (() => signingUnit.audit()),
-        writeFacts: (facts: GuardFacts) => records.writeFacts(config, facts, timeout()),
+        publishFacts: facts.publish,
         write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
       };
       const follow = {
@@ -203,12 +207,20 @@ export const createSharedParts = (
         isHealthy: () => reporter.health.distress === null,
         isDisconnected: () => reporter.health.distress?.code === 'SignerNotDialled',
         write: (found: KeyFiles) => records.writeKeyFiles(config, found, timeout()),
+        publishFacts: facts.publish,
         onChange: restartGuard,
+      };
+      const getState = (): ClientState => {
+        if (ownKey.getDistress()?.code === 'OwnKey') return 'own';
+        return guard.gateState === 'open' ? 'signing' : 'standby';
       };
       await Promise.all([
         guard.run(signal),
         watchClient({ ...watch, check }, signal),
+        watchFeeRecipients({ ...watch, config, check, getState }, signal),
         ownKey.run(follow, signal),
+        watchKmsRoute({ config, keys, clock: systemClock, publish: facts.publish, log }, signal),
+        facts.run(signal),
       ]);
     },
   });
@@ -220,6 +232,8 @@ export const createSharedParts = (
   return {
     caller,
     publishLastDuty,
+    publishFacts: facts.publish,
+    runOutside: createLaunchHost({ isSandboxed: !isDrill(config, process.env['BATON_ROOT']) }).run,
     table,
     lease,
     follower,

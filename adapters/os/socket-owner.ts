@@ -2,9 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { logUnlessMissing } from './failure-log.ts';
 
-/**
- * Finds the user at the other end of a connection from 127.0.0.1, using the kernel's socket tables.
- */
+/** Finds the user behind a local socket, using the kernel's socket tables. */
 
 /** The second address is 127.0.0.1 mapped to IPv6, which Java uses. */
 const tables = {
@@ -12,6 +10,7 @@ const tables = {
   '/proc/net/tcp6': '0000000000000000FFFF00000100007F',
 };
 const established = '01';
+const listening = '0A';
 /** A read may skip a row while other sockets open and close. */
 const maxReads = 4;
 
@@ -73,4 +72,15 @@ export const findPeerUid = async ({
     if (uid !== undefined) return uid;
   }
   return null;
+};
+
+/** Null unless the listeners on this port have one user. */
+export const findListenerUid = async (port: number): Promise<number | null> => {
+  const rows = (await Promise.all(Object.keys(tables).map(readTable))).join('\n').split('\n');
+  const uids = rows.flatMap((row) => {
+    const [, local = '', , state, , , , uid] = row.trim().split(/\s+/);
+    const isOnPort = Number.parseInt(local.split(':')[1] ?? '', 16) === port;
+    return state === listening && isOnPort ? [Number(uid)] : [];
+  });
+  return new Set(uids).size === 1 ? (uids[0] ?? null) : null;
 };

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { accountId, regionName } from '../config/site.ts';
 import { nodeId } from '../safety/ids.ts';
+import { launches } from './launches.ts';
 import { unsupportedSetup } from './unsupported-setups.ts';
 
 /**
@@ -47,9 +48,12 @@ const discoveredClient = z.object({
     spareKeypair: orUnknown(path),
     spareIdentity: orUnknown(publicKey),
   }),
-  feeRecipients: orUnknown(z.array(z.string().regex(/^0x[0-9a-fA-F]{40}$/)).min(1)),
+  /** The names of the files beside its key that look like further keys. */
+  otherKeyFiles: orUnknown(z.array(name).max(10)),
 });
 export type DiscoveredClient = z.infer<typeof discoveredClient>;
+
+const anyPublicKey = publicKey.or(z.string().regex(/^(0x[0-9a-f]{64,96}|[\w+/]{43}=)$/));
 
 const discoveredUnit = discoveredClient.extend({
   unit: serviceName,
@@ -57,9 +61,15 @@ const discoveredUnit = discoveredClient.extend({
   isRunning: z.boolean(),
   isInContainer: z.boolean(),
   /** Those that the client loads from its files. Absent if there are none, or some are unreadable. */
-  publicKeys: orUnknown(
-    z.array(publicKey.or(z.string().regex(/^(0x[0-9a-f]{64,96}|[\w+/]{43}=)$/))),
-  ),
+  publicKeys: orUnknown(z.array(anyPublicKey)),
+  /** The key with which the running client says that it signs. Absent if it does not say. */
+  runsAs: orUnknown(anyPublicKey),
+  /** Every address that its keys pay. Null if the list might not be whole. */
+  feeRecipients: orUnknown(z.array(z.string().regex(/^0x[0-9a-fA-F]{40}$/)).min(1)),
+  /** A digest of each flag's value. */
+  flags: orUnknown(z.record(z.string().regex(/^--[\w.-]{1,60}$/), z.string().max(4))),
+  /** Absent if a fence can tell from the unit what it launches. */
+  launches: orUnknown(launches),
   unsupported: unsupportedSetup.optional(),
 });
 export type DiscoveredUnit = z.infer<typeof discoveredUnit>;

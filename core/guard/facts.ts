@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { toOneLine } from '../safety/text.ts';
+import { feeRecipients } from './fee-recipients.ts';
 
 /**
  * What a guard has observed beyond its report, as an open map: a new fact is a new key here. It is
@@ -14,5 +15,29 @@ const fact = <Schema extends z.ZodType>(schema: Schema) => schema.optional().cat
 export const guardFacts = z.object({
   /** Why this node cannot prove that its validator has stopped. */
   stopObstacle: fact(z.object({ cause: line, fix: line })),
+  /**
+   * Where the guard is the signer: whether its client asks for the validator's duties.
+   * - `awaited`: the client or the guard has just started, and the next duty will tell.
+   * - `none-due`: nothing can tell, as on a halted chain or for a validator outside the set.
+   */
+  dutyRequests: fact(z.enum(['seen', 'awaited', 'missing', 'none-due'])),
+  /** The result of the guard's last dry run against KMS. */
+  kmsRoute: fact(
+    z.discriminatedUnion('state', [
+      z.object({ state: z.enum(['proven', 'awaited']) }),
+      z.object({ state: z.literal('failed'), cause: line }),
+    ]),
+  ),
+  /** What shows that the running client signs without its guard, beyond a key file. */
+  ownSigner: fact(line),
+  feeRecipients: fact(feeRecipients),
+  /** Why the guard refuses a key's registration with the relays. */
+  refusedRegistration: fact(line),
 });
 export type GuardFacts = z.infer<typeof guardFacts>;
+
+/** By node id. Null if the item could not be read. */
+export type FactsByNode = Readonly<Record<string, GuardFacts | null | undefined>>;
+
+/** Replaces these facts, and keeps the others. An undefined value withdraws its fact. */
+export type PublishFacts = (facts: GuardFacts) => void;

@@ -66,6 +66,13 @@ const page = {
 /** Long enough for a restart or a rejoin. With the interval of its check, each is under 15 minutes. */
 const noticeDelaysMs = { survey: 10 * minuteMs, inspection: 2 * minuteMs };
 
+const notice = {
+  level: 'look',
+  severity: 'warning',
+  runbook: 'StandbyNotReady',
+  alert: { afterMs: noticeDelaysMs.survey, repeatMs: dayMs, groupBy: 'subject' },
+} as const;
+
 const toProblemKind = ({ seenBy, runbook = 'StandbyNotReady' }: ObstacleKind): ProblemKind => ({
   concern: 'not ready to fail over',
   level: 'look',
@@ -163,6 +170,9 @@ const kinds = {
   OtherTable: { ...statusOnly, concern: 'using another table', runbook: 'TableUnsafe' },
   OldKeys: { ...statusOnly, concern: 'using its old keys', runbook: 'DutyHealthCritical' },
   SettingsDiffer: { ...statusOnly, concern: 'short of a standby', runbook: 'StandbyNotReady' },
+  SignerAtRisk: { ...notice, concern: 'at risk on a signing node' },
+  FeeRecipientsDiffer: { ...notice, concern: 'paying different addresses' },
+  RegistrationRefused: { ...notice, concern: 'not registered with the relays' },
   CompanionDown: {
     ...page,
     concern: 'missing a companion service',

@@ -7,6 +7,7 @@ import { levels, problemKinds } from './kinds.ts';
 import { findMainProblem } from './main-problem.ts';
 import { listActiveStandbys, listNodeFindings, listOpenGates } from './node-problems.ts';
 import { toValidatorState } from './nodes.ts';
+import { listObservedFindings } from './observed-problems.ts';
 import { listObstacleFindings } from './obstacles/findings.ts';
 import { expectedForMs, type Sightings } from './obstacles/obstacle.ts';
 import { getPauseEndMs } from './pause.ts';
@@ -115,6 +116,7 @@ export const listProblems = (
   const others = completeAll([
     ...(selectShown(problems).length === 0 ? listOtherRefusal(snapshot, evaluation) : []),
     ...(main ? [] : listWithdrawal(snapshot)),
+    ...listObservedFindings(snapshot, judged),
     ...listCompanionFindings(snapshot.companions ?? {}, nodes),
     ...listDutyFindings(duty, { isInactive: health === 'inactive', pause: snapshot.pause }),
   ]);

@@ -1,4 +1,5 @@
 import { getNodeName } from '../config/node-names.ts';
+import { findAwaitedProof } from '../failover/readiness/observations.ts';
 import { explainNotReady, moveKinds } from '../failover/readiness/standby.ts';
 import { endWithPeriod } from '../format.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
@@ -56,7 +57,7 @@ export const listAbsentNodes = (
     if (quarantined.includes(node)) {
       return [{ validator, name, ...describeQuarantine(snapshot, node) }];
     }
-    const reason = explainUnfit(snapshot, node);
+    const reason = explainUnfit(snapshot, node) ?? findAwaitedProof(snapshot, node);
     if (reason === null) return [];
     const text = `${name} is not ready: ${endWithPeriod(reason)}`;
     return [{ validator, name, text, command: null, isExpected: !pause }];

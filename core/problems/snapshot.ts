@@ -7,6 +7,7 @@ import type { Frozen } from '../failover/limits/breaker.ts';
 import type { Pause } from '../failover/limits/pause.ts';
 import type { PlacementFacts } from '../failover/placement/placement.ts';
 import type { ReportSnapshot } from '../fleet/survey.ts';
+import type { FactsByNode } from '../guard/facts.ts';
 import type { ReportNotes } from '../guard/report-age.ts';
 import type { StoredHealth } from '../health/stored.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
@@ -50,6 +51,7 @@ export interface ValidatorSnapshot extends PlacementFacts {
   /** True if the table was restored from a backup and has not been adopted. */
   readonly restored: boolean;
   readonly reports: ReportSnapshot;
+  readonly guardFacts?: FactsByNode;
   readonly companions?: CompanionSnapshot;
   /** As of the last survey. */
   readonly tracked?: readonly TrackedProblem[] | undefined;

@@ -101,9 +101,10 @@ const requireReadyCandidate = async (
   signal: AbortSignal,
 ): Promise<{ readonly head: number | null; readonly reports: Reports }> => {
   const { candidate } = plan;
+  const only = ['reports', 'guardFacts', 'quarantined'] as const;
   const [head, state] = await Promise.all([
     deps.chains.getHead(config, signal),
-    requireValidatorState(deps, { config, only: ['reports', 'quarantined'] }, signal),
+    requireValidatorState(deps, { config, only }, signal),
   ]);
   const fix = `baton doctor ${config.id}`;
   const reason = explainNotReady(

@@ -68,19 +68,17 @@ export const readFleetConfigs = async (
   return readEach([...new Set(lists.flat())], (id) => readNodesConfig({ records }, id, signal));
 };
 
+const details = ['paused', 'reports', 'guardFacts', 'quarantined', 'pendingOrders'] as const;
+
 const readDetails = async (
   sources: Pick<Sources, 'records' | 'lease' | 'clock'>,
   { config, lease }: Tenant,
   signal: AbortSignal,
-): Promise<Pick<Tenant, 'paused' | 'reports' | 'silent' | 'quarantined' | 'pendingOrders'>> => {
+): Promise<Pick<Tenant, (typeof details)[number] | 'silent'>> => {
   const nodes = config.nodes.map(({ id }) => id);
   const { records, clock } = sources;
-  const [{ paused, reports, quarantined, pendingOrders }, notes] = await Promise.all([
-    requireValidatorState(
-      sources,
-      { config, only: ['paused', 'reports', 'quarantined', 'pendingOrders'], known: { lease } },
-      signal,
-    ),
+  const [{ paused, reports, guardFacts, quarantined, pendingOrders }, notes] = await Promise.all([
+    requireValidatorState(sources, { config, only: details, known: { lease } }, signal),
     records.journal
       .readSurvey([config.id], signal)
       .catch(logAndReturn("Reading the survey's notes", undefined)),
@@ -91,7 +89,7 @@ const readDetails = async (
     const age = reports[node] && note && estimateReportAge(reports[node], [note], nowMs);
     return age !== undefined && getGuardLiveness(age, false) === 'silent';
   });
-  return { paused, reports, silent, quarantined, pendingOrders };
+  return { paused, reports, guardFacts, silent, quarantined, pendingOrders };
 };
 
 const readFailoverTarget = async (

@@ -13,6 +13,7 @@ import { homeVantage, watcherName } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { readFreeze } from './breaker.ts';
 import { readCompanions } from './companions.ts';
+import { readGuardFacts } from './guard-facts.ts';
 import { createLoadReader, listStandbyIds } from './placement.ts';
 import { readPendingOrders } from './power-orders.ts';
 import { type Reading, readValidator, tryRead } from './reading.ts';
@@ -174,6 +175,7 @@ export const buildSnapshot = async (
       : [],
     running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.polls[0] ?? {},
+    guardFacts: await readGuardFacts(sources, reading.polls[0] ?? {}, signal),
     companions: await readCompanions(sources, reading.polls[0] ?? {}, signal),
     notes: [note?.reports, outage?.reports].filter((reports) => reports !== undefined),
     tracked: note?.problems,

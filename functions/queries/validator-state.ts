@@ -9,8 +9,10 @@ import {
 } from '../../core/failover/readiness/validator-state.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { readFreeze } from './breaker.ts';
+import { readGuardFacts } from './guard-facts.ts';
 import { createLoadReader, listStandbyIds, type LoadReader } from './placement.ts';
 import { readPendingOrders } from './power-orders.ts';
 import { findQuarantined } from './quarantine.ts';
@@ -50,6 +52,9 @@ type StateSources<Fact extends StoredFact> = Pick<
   | (Fact extends 'here' ? 'tableCheck' : never)
 >;
 
+/** A failover must not wait long for what only ranks its standbys. */
+const factsMs = durationMs(2_000);
+
 type Readers = { readonly [Fact in StoredFact]: () => Promise<StoredFacts[Fact]> };
 
 const createReaders = (
@@ -61,9 +66,16 @@ const createReaders = (
   const nodes = config.nodes.map(({ id }) => id);
   let leaseRead = 'lease' in known ? Promise.resolve(known.lease) : undefined;
   const readLease: Readers['lease'] = () => (leaseRead ??= sources.lease.read(config.id, signal));
+  let reportsRead = known.reports && Promise.resolve(known.reports);
+  const readAllReports: Readers['reports'] = () =>
+    (reportsRead ??= readReports(sources, config.id, nodes, signal));
   return {
     lease: readLease,
-    reports: () => readReports(sources, config.id, nodes, signal),
+    reports: readAllReports,
+    guardFacts: async () => {
+      const reports = await readAllReports();
+      return readGuardFacts(sources, reports, AbortSignal.any([signal, clock.timeout(factsMs)]));
+    },
     quarantined: () => findQuarantined(sources, config.id, nodes, signal),
     pendingOrders: async () =>
       readPendingOrders(sources, { config, lease: await readLease() }, signal),
@@ -100,6 +112,7 @@ const createReaders = (
 const getPlaceholders = ({ nodes }: ValidatorConfig): StoredFacts => ({
   lease: undefined,
   reports: {},
+  guardFacts: undefined,
   quarantined: nodes.map(({ id }) => id),
   pendingOrders: undefined,
   paused: null,

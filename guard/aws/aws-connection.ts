@@ -1,4 +1,5 @@
-import { guardDynamo, type ClientOptions } from '../../adapters/aws/clients.ts';
+import { guardDynamo, type ClientOptions, kms } from '../../adapters/aws/clients.ts';
+import { Keys } from '../../adapters/aws/kms/keys.ts';
 import type { Table } from '../../adapters/aws/stores/items.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { throttleFailures } from '../../adapters/os/failure-log.ts';
@@ -11,6 +12,7 @@ import { createRenewingProvider, fetchCredentials } from './credentials.ts';
 
 export interface AwsConnection {
   readonly table: Table;
+  readonly keys: Keys;
   /** The credentials for the guard's other clients. */
   readonly caller: Pick<ClientOptions, 'credentials'>;
 }
@@ -92,5 +94,6 @@ export const connectToAws = (
     },
     { step: 'initialize' },
   );
-  return { table: { client, table: config.table }, caller: { credentials } };
+  const keys = new Keys({ client: kms({ region, credentials }), keyId: config.keyId });
+  return { table: { client, table: config.table }, keys, caller: { credentials } };
 };

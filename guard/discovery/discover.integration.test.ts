@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { getRawPublicKey, toPrivateKey } from '../../adapters/os/ed25519.ts';
 import { base58 } from '../../chains/shared/keys/base58.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
-import type { DiscoveredClient, Discovery } from '../../core/guard/discovery.ts';
+import type { DiscoveredClient, DiscoveredUnit, Discovery } from '../../core/guard/discovery.ts';
 import { agentFiles } from '../../core/guard/ssm-agent.ts';
 import {
   cometbftFiles,
@@ -38,7 +38,7 @@ interface Case {
   readonly unit: FakeUnit;
   readonly beside?: FakeNode['units'];
   readonly files?: FakeNode['files'];
-  readonly found: DiscoveredClient & { readonly publicKeys?: string[] };
+  readonly found: DiscoveredClient & Pick<DiscoveredUnit, 'publicKeys' | 'feeRecipients'>;
 }
 
 const cases: Record<string, Case> = {
@@ -109,7 +109,7 @@ const cases: Record<string, Case> = {
     unit: {
       start: `/bin/lighthouse vc -d /vc --beacon-nodes ${local(1)}/SECRET --suggested-fee-recipient SECRET`,
     },
-    found: { name: 'Lighthouse', home: '/vc', guard: { beacon: null }, feeRecipients: null },
+    found: { name: 'Lighthouse', home: '/vc', guard: { beacon: null } },
   },
   'Lighthouse beside its beacon node': {
     chain: signer,
@@ -125,7 +125,6 @@ const cases: Record<string, Case> = {
       name: 'Lighthouse',
       home: '/vc',
       guard: { beacon: 'http://localhost:5152' },
-      feeRecipients: [recipient, otherRecipient],
     },
   },
   'Lighthouse with only a remote beacon node': {
@@ -139,7 +138,6 @@ const cases: Record<string, Case> = {
       name: 'Lighthouse',
       home: '/vc',
       guard: { beacon: null, keymanager: { url: local(5063), tokenFile: '/vc/token' } },
-      feeRecipients: null,
     },
   },
   'Prysm over gRPC': {
@@ -153,7 +151,6 @@ const cases: Record<string, Case> = {
       name: 'Prysm',
       home: '/vc',
       guard: { beacon: local(3501) },
-      feeRecipients: [recipient],
     },
   },
   'Prysm with settings for each proposer': {
@@ -161,7 +158,7 @@ const cases: Record<string, Case> = {
     unit: {
       start: `/bin/validator --datadir=/vc --beacon-rest-api-provider=${local(3600)} --suggested-fee-recipient=${recipient} --proposer-settings-url=https://SECRET`,
     },
-    found: { name: 'Prysm', home: '/vc', guard: { beacon: local(3600) }, feeRecipients: null },
+    found: { name: 'Prysm', home: '/vc', guard: { beacon: local(3600) } },
   },
   'Teku with a configuration file': {
     chain: signer,
@@ -178,13 +175,12 @@ const cases: Record<string, Case> = {
       name: 'Teku',
       home: '/home/val/.local/share/teku',
       guard: { beacon: local(5151) },
-      feeRecipients: [recipient],
     },
   },
   'Nimbus with its defaults': {
     chain: signer,
     unit: { start: '/bin/nimbus_validator_client --data-dir:/vc' },
-    found: { name: 'Nimbus', home: '/vc', guard: { beacon: local(5052) }, feeRecipients: null },
+    found: { name: 'Nimbus', home: '/vc', guard: { beacon: local(5052) } },
   },
   'Nimbus with a list of several lines': {
     chain: signer,
@@ -196,7 +192,6 @@ const cases: Record<string, Case> = {
       name: 'Nimbus',
       home: '/vc',
       guard: { beacon: local(5152) },
-      feeRecipients: [recipient],
     },
   },
   'Lodestar under Node': {
@@ -209,7 +204,6 @@ const cases: Record<string, Case> = {
       name: 'Lodestar',
       home: '/vc',
       guard: { beacon: local(9596) },
-      feeRecipients: [recipient],
     },
   },
   'a stopped agave in a start script': {
@@ -290,7 +284,8 @@ describe('the client', () => {
   test.each(Object.entries(cases))('%s', async (_, { chain, unit, beside, files = {}, found }) => {
     const units = { ...beside, 'node.service': { ...unit, user: 'val' } };
     const isRunning = unit.running !== undefined;
-    expect((await inspect({ units, files }, chain)).units).toEqual([
+    const seen = (await inspect({ units, files }, chain)).units;
+    expect(seen.map(({ flags: _flags, launches: _launches, ...rest }) => rest)).toEqual([
       { ...found, unit: 'node.service', user: 'val', isRunning, isInContainer: false },
     ]);
   });
@@ -353,9 +348,7 @@ describe('a container', () => {
     });
     const files = { '/srv/eth/ethd': '#!/bin/bash' };
     const { units } = await inspect({ units: { 'a.service': { start } }, files, runtime }, signer);
-    expect(units).toMatchObject([
-      { name: 'Lighthouse', home: '/volumes/data', guard: { beacon }, feeRecipients: [recipient] },
-    ]);
+    expect(units).toMatchObject([{ name: 'Lighthouse', home: '/volumes/data', guard: { beacon } }]);
   });
 
   test('is queried with no more rights than its unit has', async () => {
@@ -421,6 +414,34 @@ describe('a start script', () => {
       chain,
     );
     expect(found.units.map((unit) => unit.guard)).toEqual([guard]);
+  });
+});
+
+describe('launches', () => {
+  const agave = '/bin/agave-validator --identity /id.json --ledger /mnt/ledger';
+  const withCondition = `set -euo pipefail
+if [[ -d /mnt/snapshots ]]; then STORE=/mnt/snapshots; else STORE=/mnt/ledger; fi
+exec ${agave} --snapshots $STORE`;
+
+  test.each<[string, string, FakeUnit['running'], unknown]>([
+    ['are not needed for a plain script', `exec ${agave}`, [agave], undefined],
+    ['are proposed for a script that only the reader follows', withCondition, [agave], 'processes'],
+    ['are not proposed until the client is seen in the unit', withCondition, undefined, null],
+    ['are not proposed past a part that is unread', `. /missing\n${withCondition}`, [agave], null],
+    [
+      'are not proposed if a fence would refuse them',
+      `/bin/docker run img\n${withCondition}`,
+      [agave],
+      null,
+    ],
+  ])('%s', async (_, script, running, expected) => {
+    const files = {
+      '/opt/start.sh': `#!/bin/bash\n${script}\n`,
+      '/bin/agave-validator': '\x7fELF',
+    };
+    const unit = { start: '/opt/start.sh', ...(running && { running }) };
+    const { units } = await inspect({ units: { 'sol.service': unit }, files }, solana);
+    expect(units.map(({ launches }) => launches)).toEqual([expected]);
   });
 });
 

@@ -1,12 +1,14 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readClientFile } from '../../adapters/os/client-files.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import type {
   DiscoverClient,
   DiscoveryContext,
   LoadedKeys,
 } from '../../chains/interface/node/discovery.ts';
 import type { ClientLaunch, Invocation } from '../../chains/interface/node/launch.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import { getNodeCode } from '../../chains/registries/nodes.ts';
 import {
   findHiddenArgument,
@@ -22,10 +24,13 @@ import {
   type Discovery,
   type DiscoveryQuery,
 } from '../../core/guard/discovery.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { describeFlags } from './flags.ts';
 import { KeyWalk } from './key-walk.ts';
 import { createLaunchHost, type LaunchHost } from '../launch/host.ts';
 import { inspectAgent } from './agent.ts';
 import { identifyMachine } from './machine.ts';
+import { proposeLaunches } from './propose-launches.ts';
 import { readServices, type Service } from './services.ts';
 
 /** `--discover`: tells `baton protect` which machine this is, and how it runs a chain's client. */
@@ -59,30 +64,44 @@ const listPublicKeys = async (keys: LoadedKeys): Promise<string[]> => {
   return unreadable.length === 0 && walk.failure === null ? [...found] : [];
 };
 
+const observeMs = durationMs(20_000);
+
 /** What runs counts for more than what the next start would run. */
 const findClient = async (
-  { unit, user, launch }: Service,
+  service: Service,
   discoverClient: DiscoverClient,
-  context: Omit<DiscoveryContext, 'isComplete'>,
+  { host, ...context }: Omit<DiscoveryContext, 'isComplete'> & { readonly host: LaunchHost },
 ): Promise<DiscoveredUnit | null> => {
+  const { unit, user, launch } = service;
+  const { chain } = context;
   const read = (program: Invocation): ReturnType<DiscoverClient> =>
     discoverClient(program, { ...context, isComplete: isComplete(program, launch) });
   for (const which of ['running', 'next'] as const) {
     const found = pickClients(launch[which], launch, (program) => read(program) !== null);
     // A script in a container's image may wait for the client that it has started.
     const programs = found.filter(({ args: [program = ''] }) => !isScript(program));
-    const [first, ...others] = (programs.length > 0 ? programs : found).map(read);
+    const clients = programs.length > 0 ? programs : found;
+    const [first, ...others] = clients.map(read);
     if (!first) continue;
+    const isRunning = which === 'running';
     const isCertain = others.every((other) =>
       isDeepStrictEqual(other?.keys?.places, first.keys?.places),
     );
     const publicKeys = first.keys && isCertain ? await listPublicKeys(first.keys) : [];
+    const seen = { isRunning, publicKeys, signal: systemClock.timeout(observeMs) };
+    const observed = await Promise.all([first, ...others].map(async (one) => one?.observe?.(seen)));
+    const flags = clients.filter((client) => isComplete(client, launch)).map(describeFlags);
+    const guardSigns = getChain({ id: unit, chain }).guardSigns(chain);
+    const launches = guardSigns ? undefined : await proposeLaunches(service, clients, host);
     return {
       ...(others.reduce(keepCommon, first) as DiscoveredClient),
+      ...(observed.reduce(keepCommon, observed[0]) as object),
       ...(publicKeys.length > 0 && { publicKeys }),
+      ...(flags.length === 1 && { flags: flags[0] }),
+      ...(launches !== undefined && { launches }),
       unit,
       user,
-      isRunning: which === 'running',
+      isRunning,
       isInContainer: found.some(({ image }) => image !== null),
     };
   }
@@ -108,7 +127,7 @@ const findUnits = async (
   for (const service of services) {
     const { unit, isActive } = service;
     try {
-      const client = await findClient(service, discoverClient, { chain, neighbours });
+      const client = await findClient(service, discoverClient, { chain, neighbours, host });
       const unsupported = getNodeCode(chain).handOver.findUnsupported?.(service.launch);
       if (client) units.push({ ...client, ...(unsupported && { unsupported }) });
       else if (mayHideClient(service)) unreadUnits.push({ unit, isActive });

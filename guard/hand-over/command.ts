@@ -12,7 +12,8 @@ import { BatonError } from '../../core/errors.ts';
 import type { UnsupportedSetup } from '../../core/guard/unsupported-setups.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { endWithPeriod } from '../../core/format.ts';
-import { connectToAws, requireRegion } from '../aws/aws-connection.ts';
+import { connectToAws, requireRegion, type AwsConnection } from '../aws/aws-connection.ts';
+import { findKmsFailure } from '../aws/kms-route.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { readLaunch } from '../launch/read-launch.ts';
 import { findUser } from '../launch/user.ts';
@@ -49,10 +50,11 @@ const systemctl = async (...args: readonly string[]): Promise<void> => {
 const createMachine = (config: GuardConfig): NodeMachine => {
   const { validator, node, unit, timing } = config;
   const units = createValidatorUnit(config, { isSandboxed: false });
-  let table: Table | undefined;
+  let connection: AwsConnection | undefined;
   // The inventory needs no AWS.
-  const getTable = (): Table =>
-    (table ??= connectToAws(config, { region: requireRegion(config), log: print }).table);
+  const connect = (): AwsConnection =>
+    (connection ??= connectToAws(config, { region: requireRegion(config), log: print }));
+  const getTable = (): Table => connect().table;
   return {
     config,
     clock: systemClock,
@@ -72,6 +74,7 @@ const createMachine = (config: GuardConfig): NodeMachine => {
     readReport: () =>
       createRecords(getTable()).readReport(validator, node, systemClock.timeout(readMs)),
     readIdentity: () => createRecords(getTable()).readIdentity(config, systemClock.timeout(readMs)),
+    findKmsFailure: () => findKmsFailure({ config, keys: connect().keys, clock: systemClock }),
     unitFolder: '/etc/systemd/system',
     readDropIn: () =>
       readFileSync(`/opt/baton/${validator}/current/installed/validator.conf`, 'utf8'),
@@ -123,7 +126,10 @@ const actions: Readonly<
   over: handOver,
   // Before the enrolment there is no lease, and this action has no credentials.
   'check-over': (machine, options) =>
-    planHandOver({ ...machine, readLease: async () => undefined }, options),
+    planHandOver(
+      { ...machine, readLease: async () => undefined, findKmsFailure: async () => null },
+      options,
+    ),
   back: handBack,
   standby: setUpStandby,
   release: releaseStandby,

@@ -165,14 +165,18 @@ test('a holder that has lost its socket is not taken for one with its own key', 
     sync_info: { latest_block_height: '50', catching_up: false },
     validator_info: { pub_key: { value: hubKey.publicKey }, voting_power: '1' },
   };
+  let isLoading = false;
   const server = createServer((_, response) =>
-    response.end(state.running ? JSON.stringify(status) : ''),
+    response.end(state.running && !isLoading ? JSON.stringify(status) : ''),
   );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  const { machine, config, write, state } = createNode(`http://127.0.0.1:${port}`);
+  const { machine, config, write, state, loseSocket } = createNode(`http://127.0.0.1:${port}`);
+  state.onGuardStart = () => void (isLoading = true);
   await handOver(machine, noOptions);
+  isLoading = false;
+  loseSocket();
   // Before its first term, the hand-over may have edited the wrong home.
   expect(await hasOwnKey(machine)).toBe(true);
   persistTerm(config.paths.stateDir, 1 as Term);
@@ -317,4 +321,80 @@ describe("the node's RPC port", () => {
     write('.gaia/config/config.toml', withPort);
     await expect(handOver(machine, noOptions)).rejects.toThrow(':14957');
   });
+});
+
+describe('the started node', () => {
+  const run = async ({ machine }: { machine: NodeMachine }) => {
+    const lines: string[] = [];
+    const error = await handOver({ ...machine, print: (line) => lines.push(line) }, noOptions).then(
+      () => null,
+      (thrown: unknown) => thrown,
+    );
+    return { error, last: lines.filter((line) => /^(Warning|Handed over)/.test(line)) };
+  };
+  const failure = (cause: string) => ({
+    error: { code: 'SetupFailed', message: wording(cause), fix: wording('--hand-back') },
+    last: [],
+  });
+
+  test('that rewrites its config.toml at each start, as Namada does, fails the hand-over', async () => {
+    const node = createNode();
+    const original = node.readFiles();
+    node.state.onClientStart = () => {
+      node.write('.gaia/config/config.toml', settings);
+      node.startNode();
+    };
+    expect(await run(node)).toMatchObject(failure('instead of its guard'));
+    await handBack(node.machine, noOptions);
+    expect(node.readFiles()).toEqual(original);
+  });
+
+  test('that responds with a throwaway key fails it, although its files look right', async () => {
+    const status = {
+      sync_info: { latest_block_height: '50', catching_up: false },
+      validator_info: { pub_key: { value: otherKey.publicKey }, voting_power: '0' },
+    };
+    const server = createServer((_, response) => response.end(JSON.stringify(status)));
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => void server.close());
+    const node = createNode(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+    node.state.readsSettings = false;
+    expect(await run(node)).toMatchObject(failure('another key'));
+  });
+
+  test('that keeps restarting fails it', async () => {
+    const node = createNode();
+    node.state.readsSettings = false;
+    let restarts = 7;
+    const property: NodeMachine['property'] = async (unit, name) =>
+      name === 'NRestarts' ? String((restarts += 1)) : node.machine.property(unit, name);
+    expect(await run({ machine: { ...node.machine, property } })).toMatchObject(
+      failure('keeps restarting'),
+    );
+  });
+
+  test('that is still loading gets a warning, so that its enrolment goes on', async () => {
+    const node = createNode();
+    node.state.readsSettings = false;
+    expect(await run(node)).toMatchObject({
+      error: null,
+      last: [wording('still starting'), wording('Handed over')],
+    });
+  });
+});
+
+test('a node that cannot use KMS is not stopped, but finishes a hand-over that has begun', async () => {
+  const { machine, state, snapshot, signsAlone } = createNode();
+  const before = [snapshot(), state.runs];
+  state.kmsFailure = 'TimeoutError.';
+  await expect(handOver(machine, noOptions)).rejects.toMatchObject({
+    code: 'GuardRefused',
+    message: wording('KMS'),
+  });
+  expect([snapshot(), state.runs]).toEqual(before);
+  Object.assign(state, { kmsFailure: null, stepsLeft: 6 });
+  await expect(handOver(machine, noOptions)).rejects.toThrow('killed');
+  Object.assign(state, { kmsFailure: 'TimeoutError.', stepsLeft: Infinity });
+  await handOver(machine, noOptions);
+  expect(signsAlone()).toBe(false);
 });

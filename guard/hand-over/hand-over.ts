@@ -4,9 +4,11 @@ import { resolveLinks, isWithin } from '../../adapters/os/client-files.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
+import { dropPeriod } from '../../core/format.ts';
 import { enrolmentAdvice, formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isEnded } from '../../core/safety/lease.ts';
 import { explainUnsupported } from '../../core/guard/unsupported-setups.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { isGuardSigner, getGuardUnit } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
 import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';
@@ -39,11 +41,12 @@ import {
 } from './record.ts';
 import { resolveFolders } from './replace.ts';
 import { listChanges } from './settings.ts';
+import { checkStartedClient } from './started-client.ts';
 
 /**
  * `install.sh --hand-over`: from now on the validator on this node signs only through its guard.
  *
- *     check ─▶ record the plan ─▶ stop ─▶ carry the state ─▶ move the key ─▶ bind ─▶ verify ─▶ start
+ *     check ─▶ record the plan ─▶ stop ─▶ carry the state ─▶ move the key ─▶ bind ─▶ verify ─▶ start ─▶ look
  *
  * Until the node is verified to have no key, the marker keeps the guard from opening a gate and an
  * enrolment from passing. So an interruption leaves at most one signer. The same command continues,
@@ -139,7 +142,36 @@ const requireRightClient = async (machine: NodeMachine, use: KeyUse): Promise<vo
   );
 };
 
-const warnOfCopies = ({ config, print }: NodeMachine, { copies, failure }: Copies): void => {
+const feesMs = durationMs(60_000);
+
+/**
+ * A later run must not depend on these: it continues while the validator is down, or takes away a
+ * key that has come back.
+ */
+const checkFirstRun = async (
+  machine: NodeMachine,
+  { context, state }: Inventory,
+): Promise<void> => {
+  const { config, clock, print } = machine;
+  if (readRecord(config.paths.stateDir) !== null || context.stage === 'protected') return;
+  const failure = await machine.findKmsFailure();
+  if (failure !== null) {
+    throw refuse(
+      `this node cannot use KMS, so its guard could not open the key: ${dropPeriod(failure)}`,
+      'Let the node reach KMS in the same way as DynamoDB, and run this again.',
+    );
+  }
+  const { obstacle, doubt } =
+    (await getHandOverRules(config.chain).checkFees?.(
+      { ...context, signal: clock.timeout(feesMs) },
+      { hasOwnKey: state === 'own' },
+    )) ?? {};
+  if (obstacle) throw refuse(obstacle.cause, `${obstacle.fix} Then run this command again.`);
+  if (doubt) print(`Warning: ${doubt}`);
+};
+
+const warnOfCopies = ({ config, print }: NodeMachine, search: Copies): void => {
+  const { copies, otherNetworks, failure } = search;
   // A CometBFT node creates a throwaway key where its key was.
   const { files = [], links = [] } = readRecord(config.paths.stateDir) ?? {};
   const moved = new Set([...files, ...links].map(({ path }) => path));
@@ -150,6 +182,9 @@ const warnOfCopies = ({ config, print }: NodeMachine, { copies, failure }: Copie
     print(
       `Warning: ${path} ${match === 'key' ? 'holds' : 'may hold'} a copy of the key, which could sign outside Baton. Move it and any like it to offline storage.`,
     );
+  }
+  for (const { path, network } of otherNetworks) {
+    print(`Warning: the node of ${network} has the same key in ${path}. Baton leaves it there.`);
   }
   if (failure !== null) {
     print(
@@ -310,7 +345,9 @@ export const planHandOver = async (
     });
   }
   const isEnrolled = lease !== undefined && !isEnded(lease);
-  return { search, isEnrolled, takeKey: await planTakingKey(machine, inventory, options) };
+  const takeKey = await planTakingKey(machine, inventory, options);
+  await checkFirstRun(machine, inventory);
+  return { search, isEnrolled, takeKey };
 };
 
 export const handOver = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
@@ -319,6 +356,11 @@ export const handOver = async (machine: NodeMachine, options: HandOptions): Prom
   const { search, isEnrolled, takeKey } = await planHandOver(machine, options);
   await takeKey();
   warnOfCopies(machine, search);
+  if (!(await checkStartedClient(machine)) && isGuardSigner(config)) {
+    print(
+      `Warning: ${config.unit} is still starting, so it has not been seen to use its guard. Check that with: baton status ${config.validator}`,
+    );
+  }
   print(`Handed over: ${config.unit} signs only through its guard.`);
   if (listKeptFiles(readRecord(stateDir)).length === 0) return;
   print(`The key file is kept in ${getKeptFolder(stateDir)}, where no validator loads it.`);

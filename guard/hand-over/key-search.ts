@@ -11,6 +11,7 @@ import { listParents } from '../machine/machine-facts.ts';
 import type { Inventory } from './inventory.ts';
 import { KeyWalk, readSmallFile, type FoundFile } from '../discovery/key-walk.ts';
 import { readMarker } from '../state/marker.ts';
+import { distinguishNetwork } from './other-client.ts';
 import { getKeptFolder, isReversible, listKeptFiles, readRecord } from './record.ts';
 import { getReplacedFolder } from './replace.ts';
 import { findSearchArea } from './search-area.ts';
@@ -102,6 +103,8 @@ const listOutermost = (roots: readonly string[]): string[] => {
 export interface Copies {
   /** Includes the files in the client's own places. */
   readonly copies: readonly FoundFile[];
+  /** The files with which nodes of other networks use the same key. They are not among `copies`. */
+  readonly otherNetworks: readonly { readonly path: string; readonly network: string }[];
   readonly searched: readonly string[];
   readonly failure: string | null;
 }
@@ -147,10 +150,15 @@ export const findCopies = async (
   const { roots, failures } = canRecognize
     ? await findSearchArea([...places, ...(layout.signRecords ?? [])], context.launch)
     : { roots: [], failures: [] };
-  const copies = await walk.find([...places, ...roots, getReplacedFolder(stateDir)]);
+  const found = await walk.find([...places, ...roots, getReplacedFolder(stateDir)]);
+  const otherNetworks = found.flatMap(({ path }) => {
+    const network = distinguishNetwork(inventory, layout.findOtherNetwork?.(path), path);
+    return network === undefined ? [] : { path, network };
+  });
+  const copies = found.filter(({ path }) => !otherNetworks.some((other) => other.path === path));
   for (const bytes of known) bytes?.fill(0);
   const failure = unreadable?.cause ?? walk.failure ?? failures[0] ?? null;
-  return { copies, searched: listOutermost(roots), failure };
+  return { copies, otherNetworks, searched: listOutermost(roots), failure };
 };
 
 const remoteSignerNames = /tmkms|horcrux|web3signer/i;

@@ -28,6 +28,8 @@ export interface NodeMachine extends InventoryHost {
   readonly readReport: () => Promise<NodeReport | undefined>;
   /** What `baton apply` has published for this node. */
   readonly readIdentity: () => Promise<Identity | undefined>;
+  /** Why the guard could not open a key, or null. */
+  readonly findKmsFailure: () => Promise<string | null>;
   /** /etc/systemd/system */
   readonly unitFolder: string;
   /** The text of the drop-in that this release's installer staged. */

@@ -42,6 +42,7 @@ const createGuardedNode = async (kind: ClientKind) => {
     node.setCommand(command);
     return keyFile;
   };
+  node.loseSocket();
   return { ...node, restore };
 };
 

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
@@ -10,13 +10,15 @@ import {
 import { birch, makeLease } from '../../test/support/core.ts';
 import {
   clientKinds,
-  cometbftClient,
   createClientNode,
   ethereumClient,
+  cometbftClient,
 } from '../../test/support/guard/client-homes.ts';
 import { createLaunchSite } from '../../test/support/guard/launch-host.ts';
 import { makeInvocation, makeLaunch } from '../../test/support/guard/launch.ts';
 import { handOver } from './hand-over.ts';
+import { takeInventory } from './inventory.ts';
+import { searchKeyFiles } from './key-search.ts';
 import type { NodeMachine } from './machine.ts';
 import { readMarker } from '../state/marker.ts';
 
@@ -291,5 +293,44 @@ describe.each(['signer', 'keymanager'] as const)('Rocket Pool in mode %s', (mode
     const node = await createClientNode(ethereumClient('Lighthouse', mode), 'nobody');
     await expectHandOver(node);
     await expectHandOver(node, underRocketPool(node, { ROCKET_POOL_VERSION: 'v1.17.0' }));
+  });
+});
+
+describe("a consumer chain with its provider's key", () => {
+  const createProvider = async (networks: { own: string; other: string }) => {
+    const node = await createClientNode(cometbftClient, 'validator');
+    const consumer = await cometbftClient.write(node.dir, 'consumer', 'validator');
+    node.write('client/config/genesis.json', JSON.stringify({ chain_id: networks.own }));
+    node.write('consumer/config/genesis.json', JSON.stringify({ chain_id: networks.other }));
+    node.startClient();
+    const machine = await withProcess(node, consumer.command, 'consumer.service');
+    return { node, consumer, machine };
+  };
+
+  test('keeps its key, which is named in a warning and is no copy', async () => {
+    const { node, consumer, machine } = await createProvider({ own: 'hub', other: 'consumer-1' });
+    const { files } = await searchKeyFiles(node.config, await takeInventory(machine));
+    expect(files.map(({ role }) => role)).toEqual(['loaded']);
+    const lines: string[] = [];
+    await expectHandOver(node, { ...machine, print: (line) => lines.push(line) });
+    expect(lines.filter((line) => line.startsWith('Warning'))).toEqual([
+      expect.stringMatching(`consumer-1 .* ${consumer.keyFile}`),
+    ]);
+    expect(existsSync(consumer.keyFile)).toBe(true);
+  });
+
+  test.each([
+    ['on the same network', { own: 'hub', other: 'hub' }],
+    ['with the same outdated genesis file', { own: 'hub-0', other: 'hub-0' }],
+  ])('is a second signer %s', async (_, networks) => {
+    const { node, machine } = await createProvider(networks);
+    await expectRefusal(node, 'consumer.service', machine);
+  });
+
+  test('is refused if it would lose its key, which is a link to the file that moves', async () => {
+    const { node, consumer, machine } = await createProvider({ own: 'hub', other: 'consumer-1' });
+    rmSync(consumer.keyFile);
+    symlinkSync(node.keyFile, consumer.keyFile);
+    await expectRefusal(node, 'consumer.service', machine);
   });
 });

@@ -25,8 +25,23 @@ const backupMs = 60_000;
 const nameTheClient = (unit: string): string =>
   `Make ${unit} start the client that signs, with the same folders and the same name of its Compose project. Or install the guard for that client's unit.`;
 
+/**
+ * A consumer chain signs with its provider's key, and its signatures count on no other network.
+ * @returns that network, unless the validator's own genesis file is outdated in the same way, or
+ * both nodes use one file.
+ */
+export const distinguishNetwork = (
+  { layout, loaded, unused }: Inventory,
+  network: string | undefined,
+  keyFile: string,
+): string | undefined =>
+  network === layout.otherNetwork || [...loaded, ...unused].some((own) => isSameFile(own, keyFile))
+    ? undefined
+    : network;
+
 interface OpenKeys {
   readonly keys: readonly string[];
+  readonly otherNetwork?: string | undefined;
   /** Why the program may have the key although no file shows it, as a clause. */
   readonly doubt: string | null;
 }
@@ -61,14 +76,16 @@ const listOpenKeys = async (
   const ofFiles = closed ? `${closed.path} does not show which keys it holds` : walk.failure;
   return {
     keys: found.filter(({ match }) => match === 'key').map(({ path }) => path),
+    otherNetwork: layout.otherNetwork,
     doubt: ofSettings ?? ofFiles,
   };
 };
 
 const findRunningClient = async (
   machine: NodeMachine,
-  { context, state, loaded, unused }: Inventory,
+  inventory: Inventory,
 ): Promise<Obstacle | null> => {
+  const { context, state, loaded, unused } = inventory;
   const { unit } = machine.config;
   const isUp = await isRunning(machine, unit);
   const ownFiles = new Set([...loaded, ...unused].map(identifyFile));
@@ -77,12 +94,14 @@ const findRunningClient = async (
     const { pid, group, args, image } = program;
     // While the unit runs, a reply of the RPC is its own client's.
     const signal = isUp ? AbortSignal.abort() : machine.clock.timeout(requestMs);
-    const { keys, doubt } = await listOpenKeys(machine, program, signal).catch(
+    const { keys, otherNetwork, doubt } = await listOpenKeys(machine, program, signal).catch(
       (error: Error): OpenKeys => ({ keys: [], doubt: error.message }),
     );
     // A unit may have put its client into a container or a session that Baton cannot attribute.
     const mayBeOwn = isUp && (image !== null || !group.endsWith('.service'));
-    const key = keys.find((file) => !mayBeOwn || !ownFiles.has(identifyFile(file)));
+    const key = keys
+      .filter((file) => distinguishNetwork(inventory, otherNetwork, file) === undefined)
+      .find((file) => !mayBeOwn || !ownFiles.has(identifyFile(file)));
     const finding = `${basename(args[0] ?? 'a program')} runs outside the unit (process ${pid} in ${group})`;
     if (key !== undefined) {
       return {

@@ -9,6 +9,7 @@ import {
   type Obstacle,
 } from '../../chains/interface/node/launch.ts';
 import { DistressError, notHandedOver, ownKey, type Distress } from '../../core/guard/distress.ts';
+import type { PublishFacts } from '../../core/guard/facts.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import type { GateState } from '../companions/supervisor.ts';
@@ -69,6 +70,7 @@ interface FollowOptions {
   /** The node responds, but is not connected to its guard. */
   readonly isDisconnected?: () => boolean;
   readonly write: (found: KeyFiles) => Promise<void>;
+  readonly publishFacts?: PublishFacts;
   /** Another kind of guard must run. */
   readonly onChange: () => void;
 }
@@ -223,6 +225,7 @@ export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollowe
     const files = new FileWatch();
     if (host.watchesFiles) files.follow(listWatchedFiles(inventory));
     for (;;) {
+      options.publishFacts?.({ ownSigner: inventory.layout.ownSigner });
       // The other clients rewrite their own settings, and their inventory can take seconds.
       const wake = signerLink ? AbortSignal.any([signal, files.changed]) : signal;
       if (wake.aborted) await clock.sleep(changePauseMs, signal).catch(() => undefined);

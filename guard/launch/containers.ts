@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
-import { anyOf, type Launches } from '../../adapters/os/workload.ts';
-import type { Invocation } from '../../chains/interface/node/launch.ts';
+import { anyOf } from '../../adapters/os/workload.ts';
+import type { Invocation, ClientLaunch } from '../../chains/interface/node/launch.ts';
+import type { Launches } from '../../core/guard/launches.ts';
 import { defaultPath, toGap, toInvocation, type Command, type Findings } from './command.ts';
 import { readCompose } from './compose.ts';
 import { readContainerRun } from './container-run.ts';
@@ -34,6 +35,7 @@ export class ContainerReader {
   readonly pids = new Set<number>();
   /** The folders of this machine that the containers mount. */
   readonly mounts = new Set<string>();
+  readonly selected: NonNullable<ClientLaunch['containers']>[number][] = [];
   readonly runtimes = new Set<Runtime>();
   readonly #host: LaunchHost;
   readonly #findings: Findings;
@@ -128,6 +130,13 @@ export class ContainerReader {
   async #addRunning(runtime: Runtime, selector: string): Promise<void> {
     for (const container of await runtime.list(selector)) {
       if (container.pid === 0 || this.pids.has(container.pid)) continue;
+      const { args, user } = runtime.caller;
+      const tool = (args[0] ?? '').replace(/-compose$/, '');
+      this.selected.push({
+        runtime: tool,
+        selector,
+        user: typeof user === 'string' ? user : user.name,
+      });
       const pids = await listProcessTree(container.pid, this.#host);
       for (const pid of pids) this.pids.add(pid);
       const host = { run: this.#host.run, findUser: findNoUser };

@@ -99,6 +99,7 @@ const inspect = async (
   return {
     next: [...containers.next, ...next],
     running: [...containers.running, ...running.map(toInvocation)],
+    containers: containers.selected,
     gaps: removeDuplicates(findings.gaps),
     isUnanswered: host.deadline.aborted && findings.gaps.length > 0,
     runId: properties.get('InvocationID'),

@@ -4,6 +4,7 @@ import { unreadLaunch } from '../../chains/interface/node/launch.ts';
 import { checkClients, checkStopFacts } from '../../cli/operations/checks/check-client.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
+import { readGuardFacts } from '../../functions/queries/guard-facts.ts';
 import { amber, makeConfig, makeReport } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
 import { wording } from '../../test/support/message-matchers.ts';
@@ -12,7 +13,7 @@ import { watchClient } from './client-watch.ts';
 const withoutUnit = {
   readLaunch: async () => unreadLaunch,
   getHome: () => undefined,
-  writeFacts: async () => undefined,
+  publishFacts: () => undefined,
 };
 
 test("the guard writes each change once, retries after a refusal, and keeps an unresponsive client's version", async () => {
@@ -122,14 +123,15 @@ describe("a guard's facts", () => {
         check: { release: async () => ({ name: 'n', version: '1' }), setting: () => setting },
         audit: async () => ({ cause: 'x.service runs tmux' }),
         write: (info) => records.writeClient(key, info),
-        writeFacts: (facts) => records.writeFacts(key, facts),
+        publishFacts: (facts) => void records.writeFacts(key, facts),
         clock: { sleep: async () => stop.abort() },
       },
       stop.signal,
     );
     const clients = { [amber]: { value: await records.readClient(config.id, amber) } };
     const reports = { [amber]: makeReport({ build: appendProtocols(build, 'Oxxx') }) };
-    const findings = await checkStopFacts({ records }, { config, clients, reports }, never);
+    const guardFacts = await readGuardFacts({ records }, reports, never);
+    const findings = checkStopFacts({ config, clients, guardFacts });
     expect(findings.map(({ state }) => state)).toEqual(states);
   });
 

@@ -9,7 +9,7 @@ import {
   type StopObstacle,
 } from '../../core/guard/client.ts';
 import { noProofPrefix, toStopSetting } from '../../core/compat/legacy-text.ts';
-import type { GuardFacts } from '../../core/guard/facts.ts';
+import type { GuardFacts, PublishFacts } from '../../core/guard/facts.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 
@@ -28,12 +28,12 @@ interface ClientWatch {
   readonly getHome: () => string | undefined;
   readonly findChangedSetting?: () => Promise<ClientSetting | null>;
   readonly write: (info: ClientInfo) => Promise<void>;
-  readonly writeFacts: (facts: GuardFacts) => Promise<void>;
+  readonly publishFacts: PublishFacts;
   readonly clock: Pick<Clock, 'sleep'>;
 }
 
 const toFacts = (obstacle: StopObstacle | null): GuardFacts => {
-  if (obstacle === null) return {};
+  if (obstacle === null) return { stopObstacle: undefined };
   const { cause, fix = 'check the unit' } = obstacle;
   return { stopObstacle: { cause: cause.slice(0, 400), fix } };
 };
@@ -83,7 +83,6 @@ const addSetting = (known: ClientSetting | undefined, added: ClientSetting): Cli
 export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Promise<void> => {
   const { check, audit, log, chain, readLaunch, getHome, write, clock } = watch;
   let written: ClientInfo | undefined;
-  let writtenFacts: GuardFacts | undefined;
   let logged: string | null = null;
   while (!signal.aborted) {
     try {
@@ -97,6 +96,7 @@ export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Prom
       });
       let setting = await readClientSetting({ check, readLaunch, getHome });
       const facts = toFacts(obstacle);
+      watch.publishFacts(facts);
       if (facts.stopObstacle && setting?.state !== 'on')
         setting = toStopSetting(facts.stopObstacle);
       if (setting?.state !== 'on') setting = (await findMissingKeys(watch)) ?? setting;
@@ -107,8 +107,6 @@ export const watchClient = async (watch: ClientWatch, signal: AbortSignal): Prom
       const info = clientInfo.parse({ release: release ?? null, ...(setting && { setting }) });
       if (!isDeepStrictEqual(info, written)) await write(info);
       written = info;
-      if (!isDeepStrictEqual(facts, writtenFacts)) await watch.writeFacts(facts);
-      writtenFacts = facts;
     } catch (error) {
       // For example, an older stack rejects this item. The next round tries again.
       logFailure('Reporting the client', error);

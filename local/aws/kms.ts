@@ -201,10 +201,10 @@ export class LocalKms implements Service {
     this.#checkKey(input);
     const context = parseContext(input['EncryptionContext']);
     this.#authorize(caller, 'Decrypt', context, input['GrantTokens']);
-    return {
-      KeyId: this.#options.keyId,
-      Plaintext: this.#decrypt(requireText(input, 'CiphertextBlob'), context).toString('base64'),
-    };
+    if (String(input['DryRunModifiers']) === 'IGNORE_CIPHERTEXT') stopIfDryRun(input);
+    const plain = this.#decrypt(requireText(input, 'CiphertextBlob'), context);
+    stopIfDryRun(input);
+    return { KeyId: this.#options.keyId, Plaintext: plain.toString('base64') };
   }
 
   #createGrant(input: KmsInput, caller: Caller): unknown {

@@ -58,6 +58,9 @@ const kmsRefusals: readonly string[] = [
   'ValidationException',
 ];
 
+/** The policies that a grant does not overrule, as a denial names them. */
+const overridingPolicy = /(VPC endpoint|service control|resource control) policy/;
+
 /** At once, for keys that were sealed in batches. */
 export const maxKmsRequests = 25;
 
@@ -340,6 +343,35 @@ export class Keys {
   /** Whether this is the stack's own custody key. */
   isOwn(keyArn: string): boolean {
     return keyArn === this.#keyId || keyArn.endsWith(`/${this.#keyId}`);
+  }
+
+  /**
+   * Sends the request of `open` as a dry run, without a ciphertext and for a term that never exists.
+   * KMS refuses it, which shows that it arrived.
+   * @returns why a grant would not help, or null. Rejects if no response came from KMS.
+   */
+  async checkRoute(
+    { validator, node }: { readonly validator: ValidatorId; readonly node: NodeId },
+    signal?: AbortSignal,
+  ): Promise<string | null> {
+    const command = new DecryptCommand({
+      KeyId: this.#keyId,
+      EncryptionContext: releaseContext(validator, node, 0 as Term),
+      DryRun: true,
+      DryRunModifiers: ['IGNORE_CIPHERTEXT'],
+    });
+    try {
+      await this.#client.send(command, withSignal(signal));
+      return null;
+    } catch (error) {
+      const { name, message } = error as Error;
+      if (name !== 'DryRunOperationException' && !kmsRefusals.includes(name)) throw error;
+      if (name === 'NotFoundException' || name === 'InvalidArnException') {
+        return 'KMS does not know the key. Check "keyId" in the guard\'s file.';
+      }
+      const policy = overridingPolicy.exec(message)?.[0];
+      return policy ? `A ${policy} denies kms:Decrypt on the custody key. Allow it.` : null;
+    }
   }
 
   /**

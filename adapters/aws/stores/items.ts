@@ -129,7 +129,8 @@ export const itemKeys = {
 /**
  * Survey uses these items only for metrics and reports, so a read that lags by a second is enough.
  */
-export const surveyMayLag = /^(config|history|quarantine|fence-test|pause|watch(?!##alert))#/;
+export const surveyMayLag =
+  /^(config|history|quarantine|fence-test|pause|watch(?!##alert))#|^node#.*#facts$/;
 
 export const toItem = (value: Record<string, unknown>): Item =>
   marshall(value, { removeUndefinedValues: true });

@@ -14,7 +14,6 @@ import { TermRecordFile } from '../../shared/node/term-record.ts';
 import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
 import type { StateFile } from '../../shared/signer/watermark-file.ts';
 import { parseNode, type CometbftNode } from '../config.ts';
-import { MissDetector } from './miss-detector.ts';
 import { requireOwnSeed } from '../keys/key-file.ts';
 import { KeyWait } from './key-wait.ts';
 import { encodeLastVote, adoptLastVote } from './last-vote.ts';
@@ -26,6 +25,7 @@ import { toAddress } from '../protocol/identity.ts';
 import { UnappliedBlock } from './unapplied-block.ts';
 import { UnsupportedRequests } from '../../shared/signer/unsupported-requests.ts';
 import { VoteReplay } from './vote-replay.ts';
+import { VoteWatch } from './vote-watch.ts';
 import { WatermarkLead } from './watermark-lead.ts';
 
 /**
@@ -35,7 +35,7 @@ import { WatermarkLead } from './watermark-lead.ts';
 
 export interface CometbftOptions extends Pick<
   DriverOptions<CometbftNode>,
-  'config' | 'state' | 'clock' | 'maySign'
+  'config' | 'state' | 'clock' | 'maySign' | 'publishFacts' | 'runOutside'
 > {
   /** Connects to the node's privval socket. Simulations replace this and `fetchJson`. */
   readonly dial?: (options: ConnectionOptions) => Pick<Connection, 'connected' | 'run'>;
@@ -58,7 +58,7 @@ export class CometbftDriver implements Driver {
   readonly #state: StateFile;
   readonly #node: NodeHealth;
   readonly #voteReplay: VoteReplay;
-  readonly #missDetector: MissDetector;
+  readonly #votes: VoteWatch;
   readonly #unappliedBlock: UnappliedBlock;
   readonly #keyWait: KeyWait;
   readonly #unsupported: UnsupportedRequests;
@@ -83,7 +83,7 @@ export class CometbftDriver implements Driver {
     });
     const address = toAddress(publicKey);
     this.#voteReplay = new VoteReplay({ clock, rpc, fetchJson, restart, address });
-    this.#missDetector = new MissDetector({ clock, rpc, fetchJson, address });
+    this.#votes = new VoteWatch({ ...options, rpc, fetchJson, address });
     this.#unappliedBlock = new UnappliedBlock({ clock, rpc, fetchJson });
     this.#keyWait = new KeyWait(clock);
     this.#unsupported = new UnsupportedRequests(clock);
@@ -102,9 +102,11 @@ export class CometbftDriver implements Driver {
       publicKey: Buffer.from(config.chain.publicKey, 'base64'),
       signer: this.#signer,
       horizon: this.#node.horizon,
+      runOutside: this.#options.runOutside,
       onUnsupported: (reason) => this.#unsupported.record(reason),
       onChainId: (chainId) => this.#node.recordRequest(chainId),
       beforeDuty: async (height) => {
+        this.#votes.onRequest();
         this.#keyWait.recordRequest(height);
         if (!this.#isGateOpen) await this.#keyWait.wait(signal);
       },
@@ -173,13 +175,16 @@ export class CometbftDriver implements Driver {
     }
     if (!health.synced || health.height === null) return health;
     const unapplied = await this.#unappliedBlock.check(health.height, signal);
-    if (unapplied) return { ...health, synced: false, distress: unapplied };
-    const isMissing = await this.#missDetector.check(health.height, signal);
-    return isMissing ? { ...health, doubts: isMissing } : health;
+    return unapplied ? { ...health, synced: false, distress: unapplied } : health;
   }
 
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
-    const health = await this.#nodeHealth(isHolder, signal);
+    const checked = await this.#nodeHealth(isHolder, signal);
+    const doubts = await this.#votes.check(
+      { ...checked, isConnected: !this.isDisconnected },
+      signal,
+    );
+    const health = doubts ? { ...checked, doubts } : checked;
     this.#voteReplay.recordHeight(health.height);
     const blocked = this.#lead.check(health, {
       last: this.#signer.loaded ? this.#signer.watermark() : null,

@@ -8,6 +8,7 @@ import { tryParseJson } from '../../../core/parse.ts';
 import type { Obstacle, Outsider } from '../../interface/node/launch.ts';
 import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { refuse } from '../../interface/node/transfer.ts';
+import { findOtherNetwork } from '../../shared/node/genesis.ts';
 import { checkDoubleSignHeight } from './double-sign-check.ts';
 import { parseNode, type CometbftNode } from '../config.ts';
 import {
@@ -64,6 +65,13 @@ export const isNode = (program: Outsider): boolean => {
   const home = findNodeHome([program]);
   return home !== null && isCertainHome(home);
 };
+
+export const listLoadedKeys = (home: NodeHome | null): string[] =>
+  home?.signerAddress === '' ? [home.keyFile] : [];
+
+/** @param file any file in the node's config folder. */
+export const findNetworkBeside = (file: string, chainId: string | undefined): string | undefined =>
+  findOtherNetwork(join(dirname(file), 'genesis.json'), chainId);
 
 const describeOtherSigner = (home: NodeHome, socket: string): Obstacle => {
   const override = home.isOverridden ? ", and remove the unit's flag or variable for it" : '';
@@ -190,18 +198,18 @@ export const inspectLayout: InspectLayout = async (context) => {
     }
   }
   const running = launch.running.length > 0 ? findNodeHome(launch.running, context.home) : null;
-  const listLoaded = (found: NodeHome | null): string[] =>
-    found?.signerAddress === '' ? [found.keyFile] : [];
   const unitHome = findUnitHome(context);
-  const returned = unitHome && hasKeyFile(context, unitHome) ? listLoaded(unitHome) : [];
+  const returned = unitHome && hasKeyFile(context, unitHome) ? listLoadedKeys(unitHome) : [];
   const next = returned.length > 0 ? unitHome : (known ?? unitHome);
   return {
-    nextPlaces: [...new Set([...listLoaded(known), ...returned])],
-    runningPlaces: ownSigner === undefined ? [] : listLoaded(running),
+    nextPlaces: [...new Set([...listLoadedKeys(known), ...returned])],
+    runningPlaces: ownSigner === undefined ? [] : listLoadedKeys(running),
     unusedPlaces: home ? [home.keyFile] : [],
     signRecords: [home, running].flatMap((found) => found?.stateFile ?? []).filter(hasSignState),
     listSignRecords: (file) =>
       [join(file, '../../data/priv_validator_state.json')].filter(hasSignState),
+    otherNetwork: home ? findNetworkBeside(home.configFile, node.chainId) : undefined,
+    findOtherNetwork: (file) => findNetworkBeside(file, node.chainId),
     ownSigner,
     unguardedStart: findUnguardedStart(known, node.socket),
     unknown,

@@ -5,7 +5,7 @@ import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { LayoutContext } from '../../interface/node/layout.ts';
 import { parseNode } from '../config.ts';
 import { withOwnRpc } from './layout.ts';
-import { readNodeStatus } from './node-status.ts';
+import { readLoadedKey } from './node-status.ts';
 
 /** Whether the running node signs through its guard. Its files may have changed since its start. */
 
@@ -34,8 +34,6 @@ export const listensForGuard = async ({ config }: LayoutContext): Promise<boolea
 
 export const signsWithoutGuard = async (context: LayoutContext): Promise<boolean> => {
   const node = withOwnRpc(context);
-  // A node that is down gives no status.
-  const status = await readNodeStatus(node, context.signal).catch(() => null);
-  if (status?.validator_info?.pub_key.value !== node.publicKey) return false;
+  if ((await readLoadedKey(node, context.signal)) !== node.publicKey) return false;
   return !(await listensForGuard(context));
 };

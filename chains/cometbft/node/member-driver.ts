@@ -15,6 +15,7 @@ import { MemberSigner } from './privval/member-signer.ts';
 import { toAddress } from '../protocol/identity.ts';
 import { UnsupportedRequests } from '../../shared/signer/unsupported-requests.ts';
 import { VoteReplay } from './vote-replay.ts';
+import { VoteWatch } from './vote-watch.ts';
 import { WatermarkLead } from './watermark-lead.ts';
 
 /**
@@ -32,6 +33,7 @@ export class CometbftMemberDriver implements MemberDriver {
   readonly #signer: MemberSigner;
   readonly #node: NodeHealth;
   readonly #voteReplay: VoteReplay;
+  readonly #votes: VoteWatch;
   readonly #publicKey: Buffer;
   readonly #unsupported: UnsupportedRequests;
   readonly #lead: WatermarkLead;
@@ -59,13 +61,9 @@ export class CometbftMemberDriver implements MemberDriver {
       fetchJson,
       signed: () => this.#signer.watermark(),
     });
-    this.#voteReplay = new VoteReplay({
-      clock,
-      rpc: chain.rpc,
-      fetchJson,
-      restart,
-      address: toAddress(chain.publicKey),
-    });
+    const address = toAddress(chain.publicKey);
+    this.#voteReplay = new VoteReplay({ clock, rpc: chain.rpc, fetchJson, restart, address });
+    this.#votes = new VoteWatch({ ...options, rpc: chain.rpc, fetchJson, address });
     this.#unsupported = new UnsupportedRequests(clock);
     this.#lead = new WatermarkLead(clock);
     this.#signer = new MemberSigner({
@@ -89,8 +87,10 @@ export class CometbftMemberDriver implements MemberDriver {
       publicKey: this.#publicKey,
       signer: this.#signer,
       horizon: this.#node.horizon,
+      runOutside: this.#options.runOutside,
       onUnsupported: (reason) => this.#unsupported.record(reason),
       onChainId: (chainId) => this.#node.recordRequest(chainId),
+      beforeDuty: async () => this.#votes.onRequest(),
       clock,
       signal,
     });
@@ -117,7 +117,9 @@ export class CometbftMemberDriver implements MemberDriver {
   }
 
   async health(isMember: boolean, signal: AbortSignal): Promise<Health> {
-    const health = await this.#node.check(this.#connection?.connected === true, signal);
+    const isConnected = this.#connection?.connected === true;
+    const health = await this.#node.check(isConnected, signal);
+    await this.#votes.check({ ...health, isConnected }, signal);
     this.#voteReplay.recordHeight(health.height);
     const blocked = this.#lead.check(health, {
       last: this.#signer.loaded ? this.#signer.watermark() : null,

@@ -34,6 +34,11 @@ export class MissDetector {
     this.#options = options;
   }
 
+  /** The newest commit that was seen to have the validator's signature. */
+  get lastSigned(): number | null {
+    return this.#lastSigned;
+  }
+
   async #findLastSigned(final: number, signal: AbortSignal): Promise<number | null> {
     const { fetchJson, rpc, address } = this.#options;
     const lowest = Math.max(this.#checkedHeight, final - this.#missThreshold) + 1;

@@ -16,9 +16,19 @@ const status = rpcReply({
 });
 
 export const readNodeStatus = async (
-  { rpc }: CometbftNode,
+  { rpc }: Pick<CometbftNode, 'rpc'>,
   signal: AbortSignal,
 ): Promise<z.infer<typeof status>> => status.parse(await getJson(rpc, '/status', signal));
+
+/** The public key of the node's key file or signer. Undefined while the node is down. */
+export const readLoadedKey = (
+  node: Pick<CometbftNode, 'rpc'>,
+  signal: AbortSignal,
+): Promise<string | undefined> =>
+  readNodeStatus(node, signal).then(
+    (status) => status.validator_info?.pub_key.value,
+    () => undefined,
+  );
 
 const maxCommits = 5;
 

@@ -4,6 +4,7 @@ import { getJson } from '../../shared/rpc/http.ts';
 import { parseNode } from '../config.ts';
 import { checkDoppelganger } from './clients/doppelganger.ts';
 import { checkMissingKeys } from './clients/missing-keys.ts';
+import { observeRecipients } from './kept-recipients.ts';
 
 const nodeVersion = z.object({ data: z.object({ version: z.string() }) });
 
@@ -16,4 +17,5 @@ export const clientCheck: ClientCheck = {
   },
   setting: checkDoppelganger,
   missingKeys: (node, context) => checkMissingKeys(parseNode(node), context),
+  feeRecipients: observeRecipients,
 };

@@ -8,8 +8,8 @@ import { findLocalUrl } from '../../shared/node/local-url.ts';
 import type { Client, ClientName } from './clients/client.ts';
 import { readPublicKeys } from './clients/contents.ts';
 import { findHiddenOption, listClients } from './clients/find-client.ts';
-import { listKeyRecipients } from './clients/lighthouse.ts';
 import { locateAll } from './clients/paths.ts';
+import { askClient, readFromSettings, type Reading } from './fee-recipients.ts';
 
 /** Each list has the spellings of all five clients. */
 const options = {
@@ -20,9 +20,6 @@ const options = {
     'beacon-node-api-endpoint',
     'beacon-node-api-endpoints',
   ],
-  feeRecipient: ['suggested-fee-recipient', 'validators-proposer-default-fee-recipient'],
-  /** These may give single keys another fee recipient. */
-  proposers: ['proposer-settings-file', 'proposer-settings-url', 'validators-proposer-config'],
   apiPort: ['http-port', 'grpc-gateway-port', 'keymanager-port'],
   tokenFile: ['http-token-path', 'keymanager-token-file', 'validator-api-bearer-file'],
 };
@@ -64,15 +61,9 @@ const findBeacon = (
 };
 
 /** Null unless the list is whole, because the guard signs for no other address. */
-const listFeeRecipients = (
-  { name, settings, view }: Client,
-  { chain, isComplete }: DiscoveryContext,
-): string[] | null => {
-  const fallback = settings.get(...options.feeRecipient);
-  if (!isComplete || fallback === undefined || settings.isOn(...options.proposers)) return null;
-  const ofKeys = name === 'Lighthouse' ? listKeyRecipients(view) : [];
-  if (ofKeys === null) return null;
-  const all = [...new Set([fallback, ...ofKeys])];
+const listFeeRecipients = (reading: Reading, { chain }: DiscoveryContext): string[] | null => {
+  if (reading.byKey === null || reading.doubt !== undefined) return null;
+  const all = [...new Set(reading.byKey.values())].filter((address) => address !== null);
   return chain.mode === 'keymanager' && all.length > 1 ? null : all;
 };
 
@@ -102,7 +93,12 @@ export const discoverClient: DiscoverClient = (invocation, given) => {
       beacon: findBeacon(client, context),
       ...(context.chain.mode === 'keymanager' && { keymanager }),
     },
-    feeRecipients: listFeeRecipients(client, context),
     ...(context.isComplete && { keys: locateKeys(client, context) }),
+    observe: async ({ isRunning, publicKeys: found, signal }) => {
+      if (found.length === 0) return context.isComplete ? {} : { feeRecipients: null };
+      const keys = { publicKeys: [...found] };
+      const asked = isRunning ? await askClient(client, keys, signal) : null;
+      return { feeRecipients: listFeeRecipients(asked ?? readFromSettings(client, keys), context) };
+    },
   };
 };

@@ -29,7 +29,7 @@ import type { ContinuedKeys } from './signer/store.ts';
 
 export type SignerDriverOptions = Pick<
   DriverOptions<EthereumNode>,
-  'config' | 'state' | 'clock' | 'maySign' | 'unitUid' | 'containerUid'
+  'config' | 'state' | 'clock' | 'maySign' | 'unitUid' | 'containerUid' | 'publishFacts'
 > & {
   /** Without it, the guard does not notice a validator client that is down. */
   readonly monitor?: Pick<UnitMonitor, 'findStandbyDistress'>;
@@ -60,6 +60,7 @@ export class SignerDriver implements Driver {
       clock: options.clock,
       unitUid: options.unitUid,
       containerUid: options.containerUid,
+      publishFacts: options.publishFacts,
       isOpen: () => this.#isOpen(),
     });
   }

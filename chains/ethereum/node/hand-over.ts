@@ -10,6 +10,7 @@ import { parseNode } from '../config.ts';
 import { recordForeignWallets } from './foreign-wallets.ts';
 import { checkBeaconHealth } from './health.ts';
 import { clearImportRecord, hasImportedKeys } from './import-record.ts';
+import { checkRecipients } from './kept-recipients.ts';
 import { KeystoreFolders } from './keymanager-folders.ts';
 import { inspectLayout } from './layout.ts';
 import { transfer } from './transfer.ts';
@@ -29,6 +30,7 @@ export const ethereumHandOver: HandOverRules = {
   allowStart: ({ paths }) => writeFileSync(getStartMarker(paths.stateDir), ''),
   keepForeignFiles: ({ paths }, files) => recordForeignWallets(paths.stateDir, files),
   compareKeys,
+  checkFees: checkRecipients,
   removeGuardKeys: ({ chain, paths: { stateDir } }) => {
     const { keymanager, publicKeys } = parseNode(chain);
     if (!keymanager || !hasImportedKeys(stateDir)) return;

@@ -9,6 +9,8 @@ export interface KeymanagerEndpoint {
   readonly url: string;
   /** The file with the bearer token; null if the client requires none. */
   readonly tokenFile: string | null;
+  /** The token itself, for an endpoint without a file. */
+  readonly token?: string;
   /** With https: the only trusted CA. Defaults to Node's. */
   readonly caFile?: string | undefined;
 }
@@ -22,26 +24,27 @@ export interface KeymanagerRequest {
 const maxReplyBytes = 500_000_000;
 
 /** Reads the last line, because older Prysm files have a secret on the line before. */
-const readToken = (file: string): string =>
-  decodeText(readFileSync(file))
+export const parseToken = (bytes: Buffer): string =>
+  decodeText(bytes)
     .trim()
     .split(/[\r\n]/)
     .at(-1) ?? '';
 
 const send = (
-  { url, tokenFile, caFile }: KeymanagerEndpoint,
+  { url, tokenFile, token, caFile }: KeymanagerEndpoint,
   { method, path, body }: KeymanagerRequest,
   signal: AbortSignal,
 ): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
     const target = new URL(path, url);
     const text = body === undefined ? '' : JSON.stringify(body);
+    const bearer = tokenFile === null ? token : parseToken(readFileSync(tokenFile));
     const headers = {
       accept: 'application/json',
       // Node sets no length for the body of a DELETE.
       'content-length': Buffer.byteLength(text),
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-      ...(tokenFile === null ? {} : { authorization: `Bearer ${readToken(tokenFile)}` }),
+      ...(bearer === undefined ? {} : { authorization: `Bearer ${bearer}` }),
     };
     const trust = caFile === undefined ? {} : { ca: readFileSync(caFile) };
     const request = target.protocol === 'https:' ? requestByHttps : requestByHttp;

@@ -146,6 +146,6 @@ export const inspectLayout: InspectLayout = async (context) => {
     },
     describeForeignKey: (file) =>
       describeForeignKey({ clients, ours, loadedPlaces, hasGuardKeys }, file),
-    listAccessories: (keyFile) => listAccessories(clients, keyFile),
+    listAccessories: (keyFile) => listAccessories(clients, keyFile, node.mode),
   };
 };

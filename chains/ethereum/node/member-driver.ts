@@ -56,6 +56,7 @@ export class EthereumMemberDriver implements MemberDriver {
       clock: options.clock,
       unitUid: options.unitUid,
       containerUid: options.containerUid,
+      publishFacts: options.publishFacts,
       isOpen: () => this.#isGateOpen && options.maySign(),
     });
   }

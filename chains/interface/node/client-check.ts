@@ -1,5 +1,6 @@
 import type { ChainConfig } from '../../../core/config/config.ts';
 import type { ClientInfo } from '../../../core/guard/client.ts';
+import type { FeeRecipients } from '../../../core/guard/fee-recipients.ts';
 import type { RunProgram } from '../../shared/node/node.ts';
 import type { LayoutContext } from './layout.ts';
 
@@ -22,6 +23,9 @@ export interface AdminCommand {
   rehearse(node: ChainConfig, run: RunProgram, timeoutMs: number): Promise<string | null>;
 }
 
+/** `own`: the client has its own key. `signing`: its gate is open. */
+export type ClientState = 'own' | 'signing' | 'standby';
+
 export interface ClientCheck {
   readonly admin?: AdminCommand;
   /** Queries the client on this node. @throws if it does not report its version. */
@@ -41,4 +45,6 @@ export interface ClientCheck {
     node: ChainConfig,
     context: Pick<LayoutContext, 'launch' | 'home'>,
   ): ClientSetting | null;
+  /** Whom the client pays, or would pay if it got the key. */
+  feeRecipients?(context: LayoutContext, state: ClientState): Promise<FeeRecipients>;
 }

@@ -1,4 +1,8 @@
-import type { DiscoveredClient, DiscoveryQuery } from '../../../core/guard/discovery.ts';
+import type {
+  DiscoveredClient,
+  DiscoveryQuery,
+  DiscoveredUnit,
+} from '../../../core/guard/discovery.ts';
 import type { Invocation } from './launch.ts';
 import type { FileContent } from './layout.ts';
 
@@ -19,6 +23,17 @@ export interface LoadedKeys {
   read(file: FileContent): readonly string[] | Promise<readonly string[] | null>;
 }
 
+export interface FoundClient extends DiscoveredClient {
+  readonly keys?: LoadedKeys;
+  /** What the files alone do not show. It may ask a client that runs. */
+  readonly observe?: (seen: {
+    readonly isRunning: boolean;
+    /** Those in `keys`. Empty if some could not be read. */
+    readonly publicKeys: readonly string[];
+    readonly signal: AbortSignal;
+  }) => Promise<Pick<DiscoveredUnit, 'runsAs' | 'feeRecipients'>>;
+}
+
 /**
  * @returns null unless the program is a client of this chain.
  * @throws Error if its files cannot be read.
@@ -26,4 +41,4 @@ export interface LoadedKeys {
 export type DiscoverClient = (
   invocation: Invocation,
   context: DiscoveryContext,
-) => (DiscoveredClient & { readonly keys?: LoadedKeys }) | null;
+) => FoundClient | null;

@@ -1,12 +1,13 @@
 import type { ChainConfig } from '../../../core/config/config.ts';
 import type { Distress } from '../../../core/guard/distress.ts';
+import type { PublishFacts } from '../../../core/guard/facts.ts';
 import type { ClientStatus, KeyMode } from '../../../core/guard/next-action.ts';
 import type { ClientTraits } from '../../../core/guard/outage-rule.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import type { Clock, MonotonicMs } from '../../../core/safety/time.ts';
 import type { Timing } from '../../../core/safety/timing.ts';
 import type { Ceiling, Watermark } from '../../../core/safety/watermark.ts';
-import type { runCommand, Systemctl } from '../../../adapters/os/commands.ts';
+import type { CommandResult, runCommand, Systemctl } from '../../../adapters/os/commands.ts';
 import type { StateFile } from '../../shared/signer/watermark-file.ts';
 import type { ClientLaunch } from './launch.ts';
 
@@ -171,6 +172,9 @@ export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly readLaunch?: (() => Promise<ClientLaunch>) | undefined;
   /** Runs the configured commands, each as its owner. Without it, they run as the guard. */
   readonly run?: typeof runCommand | undefined;
+  /** Runs a command as root, outside the guard's sandbox. */
+  readonly runOutside?: ((argv: readonly string[]) => Promise<CommandResult>) | undefined;
+  readonly publishFacts?: PublishFacts | undefined;
   /**
    * Whether this node may sign now. Checked before each signature, and again before it is released.
    */

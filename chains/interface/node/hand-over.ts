@@ -35,6 +35,12 @@ export interface RecoveredKey {
   readonly setting: string;
 }
 
+/** @returns how the hand-over would change who is paid, or else why that is not certain. */
+export type FeeCheck = (
+  context: LayoutContext,
+  client: { readonly hasOwnKey: boolean },
+) => Promise<{ readonly obstacle?: Obstacle; readonly doubt?: string | undefined }>;
+
 export interface HandOverRules {
   /** Unlike `Driver.health`, this never acts on a client that has the key. */
   readProgress(config: DriverConfig, run: RunProgram, signal: AbortSignal): Promise<Progress>;
@@ -46,6 +52,7 @@ export interface HandOverRules {
   listPasswordPlaces?(context: Pick<LayoutContext, 'launch' | 'home'>): string[];
   /** What, apart from its keys, would keep the client from starting after the hand-over. */
   checkStart?(context: StartContext): Promise<Obstacle[]>;
+  readonly checkFees?: FeeCheck;
   /** Without it, the client's unit is bound to the guard, and starts only under it. */
   readonly signerLink?: SignerLink;
   /** The client keeps its settings, so its one key file becomes a link to the guard's key. */

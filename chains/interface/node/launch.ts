@@ -60,6 +60,8 @@ export interface ClientLaunch {
   readonly next: readonly Invocation[];
   /** What runs now, which differs from `next` once the operator has edited the unit. */
   readonly running: readonly Invocation[];
+  /** The running containers among them, as in `ContainerTarget`. */
+  readonly containers?: readonly { runtime: string; selector: string; user: string }[];
   /** What could not be read or understood, and may therefore be missing from `next`. */
   readonly gaps: readonly Obstacle[];
   /** systemd or the container runtime did not respond, so another reading may have fewer gaps. */

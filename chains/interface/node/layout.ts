@@ -57,6 +57,10 @@ export interface ClientLayout {
   readonly guardPlaces?: readonly string[];
   /** Whether its name shows that the guard has imported it, which saves reading a thousand files. */
   isImported?(path: string): boolean;
+  /** The network of the client, if its genesis file names another than the validator's. */
+  readonly otherNetwork?: string | undefined;
+  /** The same for whichever client has its home around this key file. */
+  findOtherNetwork?(keyFile: string): string | undefined;
   /** Other proof that the client can sign without its guard, as a clause. */
   readonly ownSigner?: string | undefined;
   /** A signer that the next start would use, with whatever keys, and that is not the guard. */

@@ -47,6 +47,8 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly state: StateFile;
   readonly clock: Clock;
   readonly readLaunch?: DriverOptions['readLaunch'];
+  readonly runOutside?: DriverOptions['runOutside'];
+  readonly publishFacts?: DriverOptions['publishFacts'];
   readonly unitUid?: DriverOptions['unitUid'];
   readonly containerUid?: DriverOptions['containerUid'];
   /**

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { isAbsolute, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import * as z from 'zod';
 import { isSameFile, readClientFile } from '../../../adapters/os/client-files.ts';
 import { tryParseJson } from '../../../core/parse.ts';
@@ -10,11 +10,12 @@ import {
   listJsonFiles,
   readKeyCandidate,
 } from '../../shared/node/client-search.ts';
+import { findOtherNetwork, readChainId } from '../../shared/node/genesis.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import { listFlagValues, type Invocation, type Obstacle } from '../../interface/node/launch.ts';
 import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { parseSettings } from './config-file.ts';
-import { parseNode, type NearNode } from '../config.ts';
+import { parseNode } from '../config.ts';
 import { parseStatus } from '../protocol/node-rpc.ts';
 import { keyFile } from '../keys/own-key.ts';
 
@@ -52,6 +53,10 @@ export const readHome = (folder: string, locate: (path: string) => string[]): Ho
   const keyFiles = isAbsolute(setting) ? locate(setting) : [join(folder, setting)];
   return { folder, configFile, setting, keyFiles };
 };
+
+/** @param file any file in the node's home. */
+export const findNetworkBeside = (file: string, chainId: string | undefined): string | undefined =>
+  findOtherNetwork(join(dirname(file), 'genesis.json'), chainId);
 
 /** As the client sees it. */
 export const findHomePath = (client: Invocation): string =>
@@ -94,11 +99,11 @@ const listObstacles = (
   return obstacles;
 };
 
-/** A node that is down or starting gives no reply, and then its files decide. */
-const runsAsValidator = ({ rpc, publicKey }: NearNode, signal: AbortSignal): Promise<boolean> =>
+/** Undefined if the node has none, or is down or starting. Its files then decide. */
+export const readRunningKey = (rpc: string, signal: AbortSignal): Promise<string | undefined> =>
   getJson(rpc, '/status', signal)
-    .then((reply) => parseStatus(reply).validator_public_key === publicKey)
-    .catch(() => false);
+    .then((reply) => parseStatus(reply).validator_public_key ?? undefined)
+    .catch(() => undefined);
 
 /** Null unless the text holds a secret key. */
 const readPublicKey = (text: string): string | null => {
@@ -129,11 +134,13 @@ export const inspectLayout: InspectLayout = async (context) => {
   const runningPlaces = running.flatMap(({ keyFiles }) => keyFiles);
   // The operator edits config.json while neard still runs with the file that it named before.
   if (search.runsUnbound) runningPlaces.push(...running.map(({ folder }) => join(folder, keyName)));
-  const isValidator = search.runsUnbound && (await runsAsValidator(node, signal));
+  const isValidator =
+    search.runsUnbound && (await readRunningKey(node.rpc, signal)) === node.publicKey;
   if (isValidator && !runningPlaces.some(holdsKey)) {
     runningPlaces.push(...running.flatMap(({ folder }) => listJsonFiles(folder)).filter(holdsKey));
   }
   const used = [...nextPlaces, ...runningPlaces];
+  const chainId = readChainId(join(node.home, 'genesis.json'));
   const isNamed = home !== undefined && next.every(({ keyFiles }) => keyFiles.length > 0);
   const missing = next.find(({ configFile }) => !existsSync(configFile));
   const lacksFlag = search.next.some((client) => listFlagValues(client, ['--home']).length === 0);
@@ -149,6 +156,8 @@ export const inspectLayout: InspectLayout = async (context) => {
     signRecords: [...next, ...running].map(({ folder }) => join(folder, 'data')),
     listSignRecords: (file) =>
       existsSync(join(file, '../config.json')) ? [join(file, '../data')] : [],
+    otherNetwork: next[0] && findNetworkBeside(next[0].configFile, chainId),
+    findOtherNetwork: (file) => findNetworkBeside(file, chainId),
     needsKeyFile: true,
     ownSigner: isValidator ? `neard runs with the key ${node.publicKey}` : undefined,
     unknown: isNamed && !missing ? null : search.unknown,

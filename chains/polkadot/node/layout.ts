@@ -49,10 +49,15 @@ const listUsualKeystores = (client: Invocation): string[] =>
     .flatMap((path) => client.locate(path) ?? [])
     .flatMap(listKeystores);
 
-export const listLoadedKeystores = (client: Invocation): string[] => {
+/** @param locate finds the client's paths on this machine. */
+export const listLoadedKeystores = (
+  client: Invocation,
+  locate = (paths: string[]): string[] => paths.flatMap((path) => client.locate(path) ?? []),
+): string[] => {
   const keystore = findValue(client, '--keystore-path');
-  if (keystore === undefined) return listUsualKeystores(client);
-  return [client.locate(keystore)].filter((folder) => folder !== null);
+  return keystore === undefined
+    ? locate(listBasePaths(client)).flatMap(listKeystores)
+    : locate([keystore]);
 };
 
 const listDatabases = (keystore: string): string[] =>
@@ -161,11 +166,10 @@ export const inspectLayout: InspectLayout = async (context) => {
   if (obstacles.length === 0) obstacles.push(...listUnitObstacles(context));
 
   const named = home === undefined ? [] : listKeystores(home);
-  const listPlaces = (client: Invocation): string[] => {
-    const keystore = findValue(client, '--keystore-path');
-    if (keystore !== undefined) return search.locate(client, [keystore]);
-    return [...search.locate(client, listBasePaths(client)).flatMap(listKeystores), ...named];
-  };
+  const listPlaces = (client: Invocation): string[] => [
+    ...listLoadedKeystores(client, (paths) => search.locate(client, paths)),
+    ...(findValue(client, '--keystore-path') === undefined ? named : []),
+  ];
   const nextPlaces = search.next.length > 0 ? search.next.flatMap(listPlaces) : named;
   const runningPlaces = search.running.flatMap(listPlaces);
   const sources = search.listSources(nextPlaces);

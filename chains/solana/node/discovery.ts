@@ -4,7 +4,7 @@ import type { DiscoverClient } from '../../interface/node/discovery.ts';
 import { listFlagValues, type Invocation } from '../../interface/node/launch.ts';
 import { getProgramName } from '../../shared/node/client-search.ts';
 import { findLocalUrl } from '../../shared/node/local-url.ts';
-import { readAddress } from './layout.ts';
+import { readAddress, readRunningIdentity } from './layout.ts';
 import {
   findFiredancerFile,
   isAgave,
@@ -66,6 +66,7 @@ export const discoverClient: DiscoverClient = (client, { chain, isComplete }) =>
   const isLedgerKnown = isComplete || listFlagValues(client, ['--ledger', '-l']).length > 0;
   const identityFile = locateSetting(settings, 'identity') ?? '';
   const identity = readAddress(identityFile);
+  const rpc = findLocalUrl(client, settings.rpcPort);
   return {
     name: getProgramName(client),
     guard: {
@@ -73,9 +74,14 @@ export const discoverClient: DiscoverClient = (client, { chain, isComplete }) =>
       command: findCommand(client),
       ...(kind === 'firedancer' && { configFile }),
       ledger: isLedgerKnown ? locateSetting(settings, 'ledger') : null,
-      rpc: findLocalUrl(client, settings.rpcPort),
+      rpc,
       ...findSpare(settings, chain.identity),
     },
     ...(identity !== null && { keys: { places: [identityFile], read: () => [identity] } }),
+    // `set-identity` changes it, and no setting shows that.
+    observe: async ({ isRunning, signal }) => {
+      const runsAs = isRunning && rpc !== null ? await readRunningIdentity(rpc, signal) : undefined;
+      return runsAs === undefined ? {} : { runsAs };
+    },
   };
 };

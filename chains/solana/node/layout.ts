@@ -39,6 +39,12 @@ const parseAddress = (text: string): string | null => {
 
 export const readAddress = (file: string): string | null => parseAddress(readKeyCandidate(file));
 
+/** Undefined while the validator is down or starting. Its files then decide. */
+export const readRunningIdentity = (
+  rpc: string,
+  signal: AbortSignal,
+): Promise<string | undefined> => fetchIdentity(callRpc, rpc, signal).catch(() => undefined);
+
 const readIdentitySetting = (client: Invocation, kind: SolanaNode['client']): readonly string[] => {
   if (kind === 'agave' || !isFiredancer(client)) return readAgaveSettings(client).identity.values;
   const file = client.locate(findFiredancerFile(client) ?? '');
@@ -142,10 +148,7 @@ export const inspectLayout: InspectLayout = async (context) => {
     ),
   ].filter((file) => readAddress(file) !== null);
 
-  // A validator that is down or starting gives no reply, and then its files decide.
-  const runsAs = search.runsUnbound
-    ? await fetchIdentity(callRpc, node.rpc, context.signal).catch(() => null)
-    : null;
+  const runsAs = search.runsUnbound && (await readRunningIdentity(node.rpc, context.signal));
   const runningPlaces = listPlaces(running);
   if (runsAs === node.identity && !runningPlaces.some(isStaked)) {
     // After `set-identity`, or an edit of a link or of Firedancer's file, no setting names the key.

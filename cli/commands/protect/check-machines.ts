@@ -1,6 +1,6 @@
-import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import type { NodeConfig, ValidatorConfig, ChainConfig } from '../../../core/config/config.ts';
 import { hasId } from '../../../core/config/draft.ts';
-import type { Discovery } from '../../../core/guard/discovery.ts';
+import type { Discovery, DiscoveredUnit } from '../../../core/guard/discovery.ts';
 import { agentRetry, minAgentVersion } from '../../../core/guard/ssm-agent.ts';
 import { explainUnsupported } from '../../../core/guard/unsupported-setups.ts';
 import {
@@ -60,11 +60,16 @@ const checkAgent = ({ node, found: { agent } }: SeenNode): Diagnosis => {
   );
 };
 
+/** A CometBFT node also shows the key of a remote signer, such as its guard or a shared tmkms. */
+const loadsKey = (unit: DiscoveredUnit, chain: ChainConfig): boolean =>
+  chain.kind !== 'cometbft' ||
+  listConfiguredKeys(chain).some((key) => unit.publicKeys?.includes(key));
+
 const checkStandby = (
   { chain, holder }: ValidatorConfig,
   { node, unit, found }: SeenNode,
 ): Diagnosis => {
-  const [withKey] = listUnitsWithKey(found, chain);
+  const [withKey] = listUnitsWithKey(found, chain).filter((one) => loadsKey(one, chain));
   if (withKey) {
     return fail(
       `${withKey.unit} loads the validator's key, but the holder is ${holder}.`,
@@ -88,7 +93,7 @@ const checkHolder = ({ chain }: ValidatorConfig, { unit, found }: SeenNode): Dia
   if (!own && withKey[0]) {
     return fail(`${withKey[0].unit} loads the key, and not ${unit}.`, 'Name that unit instead.');
   }
-  if (!own) {
+  if (!own || !loadsKey(own, chain)) {
     const next = 'Its guard will search for it. If a remote signer has it, add --key-file FILE.';
     return diagnose('unchecked', `Baton does not see the key in ${unit}.`, next);
   }
@@ -99,7 +104,9 @@ const checkHolder = ({ chain }: ValidatorConfig, { unit, found }: SeenNode): Dia
       "Add them in validators.yaml, and delete this validator's files in guards/.",
     );
   }
-  const missing = listConfiguredKeys(chain).filter((key) => !own.publicKeys?.includes(key));
+  const missing = listConfiguredKeys(chain).filter(
+    (key) => key !== own.runsAs && !own.publicKeys?.includes(key),
+  );
   if (missing.length === 0) return ok(`${unit} has the key.`);
   return fail(
     `${unit} lacks keys of chain.publicKeys: ${formatFirstFew(missing)}.`,
@@ -117,12 +124,24 @@ const checkClient = (config: ValidatorConfig, seen: SeenNode): Diagnosis => {
   return node.name === config.holder ? checkHolder(config, seen) : checkStandby(config, seen);
 };
 
+/** A proposal is in the guard's file, and is shown with the unit. */
+const checkLaunches = ({ unit, found }: SeenNode): Diagnosis | undefined =>
+  found.units.find((one) => one.unit === unit)?.launches === null
+    ? diagnose(
+        'warn',
+        `A fence cannot tell what ${unit} launches, so it could not prove that the client has stopped.`,
+        "Set launches in this node's file in guards/: docs/operations/machines.md#containers-and-start-scripts",
+      )
+    : undefined;
+
 export const checkMachines = (config: ValidatorConfig, nodes: readonly SeenNode[]): Finding[] =>
   nodes.flatMap((seen, index) => {
     const subject = { validator: config.id, node: seen.node.name };
+    const launches = checkLaunches(seen);
     return [
       { check: 'machine', ...subject, ...checkIdentity(seen, nodes.slice(0, index)) },
       { check: 'agent', ...subject, ...checkAgent(seen) },
       { check: 'client', ...subject, ...checkClient(config, seen) },
+      ...(launches ? [{ check: 'launches', ...subject, ...launches }] : []),
     ];
   });

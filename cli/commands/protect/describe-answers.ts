@@ -189,6 +189,7 @@ const toInstall = (
   return {
     unit: known.unit,
     companions: answers.companions,
+    launches: answers.launches ?? known.launches,
     socket: answers.socket,
     feeRecipients: answers.feeRecipients ?? known.feeRecipients,
     guard,

@@ -6,8 +6,12 @@ import { formatList } from '../../../core/format.ts';
 import type { StopLoss } from '../../../core/failover/fencing/stop-loss.ts';
 import type { DiscoveredUnit, Discovery } from '../../../core/guard/discovery.ts';
 import { explainUnsupported } from '../../../core/guard/unsupported-setups.ts';
+import { readPath } from '../../../core/parse.ts';
 import type { Context } from '../../operations/context.ts';
-import type { InstallAnswers } from '../../operations/draft/answers.ts';
+import {
+  feeRecipients as feeRecipientsAnswer,
+  type InstallAnswers,
+} from '../../operations/draft/answers.ts';
 import { proposeSocket, type GuardSettings } from '../../operations/draft/guard-settings.ts';
 import type { GuardSubject } from '../../operations/init/guard-prompts.ts';
 import { listUnitsWithKey } from './signers.ts';
@@ -65,13 +69,19 @@ const omitUnknown = (settings: GuardSettings): GuardSettings =>
   );
 
 const describeUnit = (found: DiscoveredUnit): string[] => {
-  const { unit, name, user, home, isRunning, isInContainer, guard, feeRecipients } = found;
+  const { unit, name, user, home, isRunning, isInContainer, guard, feeRecipients, launches } =
+    found;
   const verb = isRunning ? 'runs' : 'is set up to run';
   const manner = isInContainer ? 'as a container' : `as ${user ?? 'an unknown user'}`;
   const unknown = listUnknown({ ...guard, feeRecipients });
   return [
     `  ${unit} ${verb} ${name ?? 'the client'} ${manner}${home ? ` in ${home}` : ''}.`,
     ...(feeRecipients ? [`  Its fees go to ${formatList(feeRecipients)}.`] : []),
+    ...(launches
+      ? [
+          `  Its guard's file will state what it launches, as seen now: ${JSON.stringify(launches)}.`,
+        ]
+      : []),
     ...(unknown.length > 0 ? [`  Baton could not find out ${formatList(unknown)}.`] : []),
   ];
 };
@@ -108,6 +118,11 @@ const listSharedFields = ({ kind, mode }: ChainConfig): string[] => {
   return mode === 'insert-key' ? ['sessionKeys', 'babeKey'] : ['witness'];
 };
 
+const readFeeRecipients = (chain: unknown): string[] | undefined => {
+  const imported = readPath(chain, ['keymanager', 'proposers', 'default', 'feeRecipient']);
+  return feeRecipientsAnswer.safeParse(readPath(chain, ['feeRecipients']) ?? [imported]).data;
+};
+
 /**
  * The answers that follow from a node's unit, and from the guard's file of another node.
  * @throws BatonError GuardRefused if Baton cannot protect that unit.
@@ -129,7 +144,9 @@ export const toKnownAnswers = (
     unit,
     // A container sees only some folders, and a client that was not found may run in one.
     socket: found?.isInContainer === false ? proposeSocket(unit) : undefined,
-    feeRecipients: found?.feeRecipients ?? undefined,
+    // A standby's own settings may be wrong, and the guard's list is what would reveal that.
+    feeRecipients: sibling ? readFeeRecipients(sibling.chain) : (found?.feeRecipients ?? undefined),
+    launches: found?.launches ?? undefined,
     guard: { ...omitUnknown(found?.guard ?? {}), ...Object.fromEntries(shared) },
   };
 };

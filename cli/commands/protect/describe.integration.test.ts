@@ -1,6 +1,9 @@
+import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { hasId } from '../../../core/config/draft.ts';
@@ -15,7 +18,8 @@ import {
   type FakeNode,
 } from '../../../test/support/cli/fake-nodes.ts';
 import { fakeLookup, hubChain, scriptedTerminal } from '../../../test/support/cli/init.ts';
-import { hubKey } from '../../../test/support/core.ts';
+import { hubKey, makeKeyFromSeed } from '../../../test/support/core.ts';
+import { toAddress, toSolanaFile } from '../../../test/support/key-holder.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
@@ -217,18 +221,35 @@ describe('at a terminal', () => {
     ]);
   });
 
-  test('takes the beacon API and fee recipient from an Ethereum client', async () => {
-    const recipient = `0x${'ab'.repeat(20)}`;
-    const start = `/bin/lighthouse vc --datadir /vc --suggested-fee-recipient ${recipient}`;
-    installFakeNodes({ amber: { ...amber, units: { 'vc.service': { start } } } });
-    watch({ chain: ethereum });
-    await run(['amber', 'one']);
-    expect(readGuards()).toMatchObject([
-      {
-        unit: 'vc.service',
-        chain: { beacon: 'http://127.0.0.1:5052', feeRecipients: [recipient] },
+  test("takes the beacon API from each Ethereum client, and the fee recipients from the holder's", async () => {
+    const [own, customer, wrong] = ['a1', 'b2', 'c3'].map((byte) => `0x${byte.repeat(20)}`);
+    const keys = ['a', '9'].map((digit) => `0x${digit.repeat(96)}`);
+    const toUnits = (recipient = '') => ({
+      'vc.service': {
+        start: `/bin/nimbus_validator_client --data-dir=/vc --suggested-fee-recipient=${recipient}`,
       },
+    });
+    const crypto = { kdf: {}, checksum: {}, cipher: {} };
+    const keystores = keys.map((key): [string, string] => [
+      `/vc/validators/${key}/keystore.json`,
+      JSON.stringify({ crypto, pubkey: key.slice(2), version: 4 }),
     ]);
+    const files = {
+      ...amber.files,
+      ...Object.fromEntries(keystores),
+      [`/vc/validators/${keys[1]}/suggested_fee_recipient.hex`]: `${customer}\n`,
+    };
+    installFakeNodes({
+      amber: { units: toUnits(own), files },
+      birch: { ...birch, units: toUnits(wrong) },
+    });
+    watch({ chain: { ...ethereum, publicKeys: keys } });
+    await run(['amber birch', 'one']);
+    const feeRecipients = expect.toSatisfy(
+      (list: string[]) => String(list.toSorted()) === `${own},${customer}`,
+    ) as unknown;
+    const guard = { unit: 'vc.service', chain: { beacon: 'http://127.0.0.1:5052', feeRecipients } };
+    expect(readGuards()).toMatchObject([guard, guard]);
   });
 
   test('asks once for the keys that all nodes share', async () => {
@@ -258,6 +279,41 @@ describe.each([
     watch({ chain: { ...hub, publicKey: hubKey.publicKey } });
     await run(input);
     expect(readConfig().holder).toBe(holder);
+  });
+
+  test('the holder of an identity that was swapped in, and what its script launches', async () => {
+    const [staked, ...spares] = [1, 2, 3].map((fill) => makeKeyFromSeed(Buffer.alloc(32, fill)));
+    const toNode = async (base: FakeNode, spare = hubKey, runsAs = spare): Promise<FakeNode> => {
+      const reply = { jsonrpc: '2.0', id: 1, result: { identity: toAddress(runsAs) } };
+      const server = createServer((_, response) => response.end(JSON.stringify(reply)));
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      onTestFinished(() => void server.close());
+      const { port } = server.address() as AddressInfo;
+      const command = `/bin/agave-validator --identity /sol/spare.json --ledger /l --rpc-port ${port}`;
+      const files = {
+        ...base.files,
+        '/sol/spare.json': toSolanaFile(spare),
+        '/sol/staked.json': toSolanaFile(staked ?? hubKey),
+        '/sol/start.sh': `#!/bin/bash\nif [[ -d /l ]]; then echo found; fi\nexec ${command}\n`,
+      };
+      return { units: { 'sol.service': { start: '/sol/start.sh', running: [command] } }, files };
+    };
+    installFakeNodes({
+      amber: await toNode(amber, spares[0]),
+      birch: await toNode(birch, spares[1], staked),
+    });
+    const identity = toAddress(staked ?? hubKey);
+    watch({
+      chain: {
+        kind: 'solana',
+        identity,
+        voteAccount: toAddress(hubKey),
+        genesisHash: toAddress(hubKey),
+      },
+    });
+    await run(input);
+    expect(readConfig().holder).toBe('birch');
+    expect(readGuards()).toMatchObject([{ launches: 'processes' }, { launches: 'processes' }]);
   });
 
   test('the unit and the list of keys', async () => {

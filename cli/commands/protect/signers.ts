@@ -7,16 +7,28 @@ import type { DiscoveredUnit, Discovery } from '../../../core/guard/discovery.ts
 export const listConfiguredKeys = ({ publicKey, publicKeys, identity }: ChainConfig): string[] =>
   [publicKey, publicKeys, identity].flat().filter((key) => typeof key === 'string');
 
+/** Those that load the key from a file, or say that they run with it. */
 export const listUnitsWithKey = ({ units }: Discovery, chain: ChainConfig): DiscoveredUnit[] => {
   const configured = new Set(listConfiguredKeys(chain));
   // Any session keys count on Polkadot, so they cannot tell one validator's unit from another's.
   if (chain.kind === 'polkadot' && units.length > 1) return [];
-  return units.filter(({ publicKeys }) =>
-    publicKeys?.some((key) => configured.size === 0 || configured.has(key)),
+  return units.filter(({ publicKeys, runsAs }) =>
+    [publicKeys ?? [], runsAs ?? []]
+      .flat()
+      .some((key) => configured.size === 0 || configured.has(key)),
   );
 };
 
-/** Undefined unless exactly one running unit has the key. With a remote signer, none has. */
+/** Undefined if the client does not say with which key it runs. */
+export const runsWithKey = (
+  { runsAs }: DiscoveredUnit,
+  chain: ChainConfig,
+): boolean | undefined => {
+  const configured = listConfiguredKeys(chain);
+  return runsAs ? configured.length === 0 || configured.includes(runsAs) : undefined;
+};
+
+/** What a running client says counts for more than its files. Undefined unless one unit remains. */
 export const findSigner = (
   findings: ReadonlyMap<string, Discovery>,
   chain: ChainConfig,
@@ -24,7 +36,9 @@ export const findSigner = (
   const running = [...findings]
     .flatMap(([node, found]) => listUnitsWithKey(found, chain).map((unit) => ({ node, unit })))
     .filter(({ unit }) => unit.isRunning);
-  return running.length === 1 ? running[0] : undefined;
+  const confirmed = running.filter(({ unit }) => runsWithKey(unit, chain));
+  const signers = confirmed.length > 0 ? confirmed : running;
+  return signers.length === 1 ? signers[0] : undefined;
 };
 
 /** An Ethereum client signs with all its keys, so they can only move together. */

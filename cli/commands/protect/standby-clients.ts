@@ -12,6 +12,7 @@ import type { NodeReport } from '../../../core/safety/report.ts';
 import { endWithPeriod } from '../../../core/format.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { quoteForShell } from '../../io/shell.ts';
+import { findOtherSigner } from '../../operations/hand-over/check-holder.ts';
 import { pollUntil } from '../../operations/nodes/step.ts';
 import { describeRefusal, formatGuardCommand, runHandOver } from './installer.ts';
 import { Pause, readKeyFiles, type Setup } from './phase.ts';
@@ -105,7 +106,9 @@ export const hasUnboundStandby = async (
 
 export const prepareStandbys = async (setup: Setup, config: ValidatorConfig): Promise<void> => {
   const { id, chain, holder } = config;
-  const isSignerKnown = (await readKeyState(setup, getFirstHolder(config))) === 'own';
+  const isSignerKnown =
+    (await readKeyState(setup, getFirstHolder(config))) === 'own' &&
+    (await findOtherSigner(setup.context, config)) === undefined;
   for (const node of listStandbys(config)) {
     const keys = await readKeys(setup, node);
     const { files, report } = keys;

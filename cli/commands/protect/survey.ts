@@ -20,6 +20,7 @@ import { Ejected } from '../../operations/nodes/ejected.ts';
 import { toStepError } from '../../operations/nodes/step.ts';
 import { checkMachines, type SeenNode } from './check-machines.ts';
 import { checkOperator } from './check-operator.ts';
+import { compareClients } from './compare-clients.ts';
 import type { Findings, OpenHost } from './describe-survey.ts';
 import { Pause, type Setup } from './phase.ts';
 
@@ -117,7 +118,7 @@ export class Survey {
         { check: 'account', ...subject, ...account },
       );
     }
-    findings.push(...checkMachines(config, seen));
+    findings.push(...checkMachines(config, seen), ...compareClients(config, seen));
     for (const line of formatBriefly(findings)) this.#setup.context.output.progress(line);
     if (findWorstState(findings) === 'ok') return;
     const message = `${config.id} cannot be protected yet. The validator was not touched.`;

@@ -1,6 +1,6 @@
 import { testedClients } from '../../../chains/registries/tested-clients.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import type { ReportSnapshot } from '../../../core/fleet/survey.ts';
+import type { FactsByNode } from '../../../core/guard/facts.ts';
 import {
   findTestedRelease,
   type ClientInfo,
@@ -8,10 +8,8 @@ import {
 } from '../../../core/guard/client.ts';
 import { isStopObstacle, toStopSetting } from '../../../core/compat/legacy-text.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import type { Context } from '../context.ts';
 import { fail, diagnose, ok, checkObserved, type Diagnosis, type Finding } from './finding.ts';
 import { observedValue, type Observed } from '../../../core/observed.ts';
-import { observe } from './read.ts';
 
 /**
  * Checks the chain client on each node: its release, the setting that stops a standby, and its stop
@@ -82,26 +80,15 @@ export const checkClients = (
 interface StopFacts {
   readonly config: ValidatorConfig;
   readonly clients: Readonly<Record<NodeId, Observed<ClientInfo | undefined>>>;
-  readonly reports: ReportSnapshot;
+  readonly guardFacts: FactsByNode;
 }
 
 /** A client's item has room for one setting, so another one may have displaced this obstacle there. */
-export const checkStopFacts = async (
-  { records }: Pick<Context, 'records'>,
-  { config, clients, reports }: StopFacts,
-  signal: AbortSignal,
-): Promise<Finding[]> => {
-  const findings = config.nodes.map(async ({ id, name }): Promise<Finding[]> => {
-    const report = reports[id];
+export const checkStopFacts = ({ config, clients, guardFacts }: StopFacts): Finding[] =>
+  config.nodes.flatMap(({ id, name }) => {
     const setting = observedValue(clients[id] ?? { value: undefined })?.setting;
-    if (!report || setting?.state !== 'on' || isStopObstacle(setting)) return [];
-    const observed = await observe(records.readFacts(report, signal));
-    const obstacle = observedValue(observed)?.stopObstacle;
-    if ('value' in observed && !obstacle) return [];
-    const diagnosis = obstacle
-      ? checkSetting(toStopSetting(obstacle))
-      : diagnose('unchecked', "Its guard's facts cannot be read.", `baton status ${config.id}`);
-    return [{ check: 'stop-proof', validator: config.id, node: name, ...diagnosis }];
+    const obstacle = guardFacts[id]?.stopObstacle;
+    if (!obstacle || setting?.state !== 'on' || isStopObstacle(setting)) return [];
+    const diagnosis = checkSetting(toStopSetting(obstacle));
+    return { check: 'stop-proof', validator: config.id, node: name, ...diagnosis };
   });
-  return (await Promise.all(findings)).flat();
-};

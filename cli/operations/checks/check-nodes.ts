@@ -2,6 +2,7 @@ import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import { registry } from '../../../chains/registries/chains.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { readCompanions } from '../../../functions/queries/companions.ts';
+import { readGuardFacts } from '../../../functions/queries/guard-facts.ts';
 import { createLoadReader } from '../../../functions/queries/placement.ts';
 import type { Context } from '../context.ts';
 import { readSingleOperator } from '../single-operator.ts';
@@ -9,6 +10,7 @@ import { checkClients, checkStopFacts } from './check-client.ts';
 import { checkCompanions } from './check-companions.ts';
 import { checkKeyFiles } from './check-key-files.ts';
 import { checkMachineLoss } from './check-machine-loss.ts';
+import { checkObservations } from './check-observed.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
 import { checkSwitches, checkSwitchWarnings } from './check-switches.ts';
@@ -44,9 +46,10 @@ export const checkValidators = async (
     if (!state || !facts) return [];
     const { config, lease } = state;
     const latest = observedValue(reports)?.after ?? {};
-    const [clients, companions] = await Promise.all([
+    const [clients, companions, guardFacts] = await Promise.all([
       readClients(context, config),
       readCompanions(context, latest, context.clock.timeout(readMs)),
+      readGuardFacts(context, latest, context.clock.timeout(readMs)),
     ]);
     const tests = observedValue(reading.fenceTest)?.results ?? [];
     const fences = lease && {
@@ -67,11 +70,8 @@ export const checkValidators = async (
       ...checkSwitchWarnings(config, tests),
       ...checkMachines(facts, config),
       ...checkClients(config, clients),
-      ...(await checkStopFacts(
-        context,
-        { config, clients, reports: latest },
-        context.clock.timeout(readMs),
-      )),
+      ...checkStopFacts({ config, clients, guardFacts }),
+      ...checkObservations({ config, lease, guardFacts }),
       ...checkCompanions(config, companions),
       ...(await checkKeyFiles(context, { config, isPrepared })),
       ...failover,

@@ -347,7 +347,8 @@ const checkReady = (
     ...(isHandingOver && { distress: null }),
     ...(isDown && { synced: true, height: state.head ?? 0 }),
   };
-  const reason = explainNotReady({ ...state, reports: { [id]: judged } }, id, {
+  // The guard's facts have checks of their own.
+  const reason = explainNotReady({ ...state, reports: { [id]: judged }, guardFacts: {} }, id, {
     ...moveKinds.planned,
     ignoresKeys: true,
   });

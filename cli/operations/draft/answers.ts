@@ -5,6 +5,7 @@ import { FieldError, type FieldPath } from '../../../core/config/field-error.ts'
 import { readJson } from '../../../core/config/json-text.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';
 import { companionUnit, maxCompanions } from '../../../core/guard/companions.ts';
+import { launches } from '../../../core/guard/launches.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 
 /** The answers to `baton init`, from a terminal or from a JSON file. */
@@ -38,6 +39,7 @@ const guardSettings = z.record(z.string(), z.unknown());
 export const installFields = {
   unit: unitAnswer.optional(),
   companions: companions.optional(),
+  launches: launches.optional(),
   socket: socket.optional(),
   feeRecipients: feeRecipients.optional(),
   /** Fields of `chain` for every guard, and for single guards by the name of their node. */

@@ -120,6 +120,7 @@ export const buildNodeSteps = (
       ...(activeActive ? { custody: config.custody } : {}),
       chain: guardChain,
       unit,
+      ...(install.launches && { launches: install.launches }),
       ...(install.companions && { companions: install.companions }),
       paths: { keyDir: `/run/baton/${config.id}`, stateDir: `/var/lib/baton/${config.id}` },
       timing: config.timing,

@@ -1,4 +1,4 @@
-import type { ValidatorConfig } from '../../../core/config/config.ts';
+import type { ValidatorConfig, NodeConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import {
   hasDistinctKeys,
@@ -6,6 +6,9 @@ import {
 } from '../../../core/failover/readiness/distinct-keys.ts';
 import { formatInstallerCommand } from '../../../core/guard/key-files.ts';
 import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { readGuardFacts } from '../../../functions/queries/guard-facts.ts';
+import { readReports } from '../../../functions/queries/reports.ts';
 import { fail, ok, type Diagnosis } from '../checks/finding.ts';
 import { requireSilence } from '../admission/silence.ts';
 import type { Context } from '../context.ts';
@@ -14,6 +17,8 @@ import type { Context } from '../context.ts';
  * Checks that the holder explains the chain's signatures. Otherwise the hand-over would leave the
  * real signer with its key.
  */
+
+const readMs = durationMs(10_000);
 
 /** False is no proof of silence. The enrolment waits for that. */
 const showsSignatures = async (context: Context, config: ValidatorConfig): Promise<boolean> => {
@@ -39,12 +44,32 @@ const checkStandbys = async (context: Context, config: ValidatorConfig): Promise
   return ok('No standby reports the active session keys.');
 };
 
+/** The node whose running client shows that it signs, if the holder's does not. */
+export const findOtherSigner = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<NodeConfig | undefined> => {
+  const signal = context.clock.timeout(readMs);
+  const ids = config.nodes.map(({ id }) => id);
+  const reports = await readReports(context, config.id, ids, signal);
+  const facts = await readGuardFacts(context, reports, signal);
+  const signers = config.nodes.filter(({ id }) => facts[id]?.ownSigner !== undefined);
+  return signers.some(({ name }) => name === config.holder) ? undefined : signers[0];
+};
+
 export const checkHolder = async (
   context: Context,
   config: ValidatorConfig,
 ): Promise<Diagnosis> => {
   if (hasDistinctKeys(config)) return checkStandbys(context, config);
   const { id, holder } = config;
+  const signer = await findOtherSigner(context, config);
+  if (signer) {
+    return fail(
+      `The client on ${signer.name} runs with the key, but validators.yaml names ${holder} as the holder.`,
+      `Set holder to ${signer.name}.`,
+    );
+  }
   const node = config.nodes.find(({ name }) => name === holder);
   const report = node && (await context.records.readReport(id, node.id));
   const files = node && (await context.records.readKeyFiles(id, node.id));

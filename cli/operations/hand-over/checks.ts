@@ -8,6 +8,7 @@ import { diagnose, fail, ok, type Diagnosis, type Finding, attempt } from '../ch
 import { checkAdmission, type Admission } from '../admission/admit.ts';
 import { listOwnKeyNodes } from '../admission/handed-over.ts';
 import type { Context } from '../context.ts';
+import { awaitProofs } from '../move/await-proofs.ts';
 import { checkChain } from './check-chain.ts';
 import { checkHolder } from './check-holder.ts';
 import { checkRecoveryCopy } from './check-recovery.ts';
@@ -69,12 +70,18 @@ export const checkVantages = async (
   );
 };
 
-/** Doctor only warns of these, because it also serves validators that are protected already. */
-const requiredChecks: readonly string[] = ['fences', 'key-copies'];
+/** Doctor accepts these states, because it also serves validators that are protected already. */
+const unprovenStates: Readonly<Record<string, readonly Finding['state'][]>> = {
+  fences: ['warn'],
+  'key-copies': ['warn'],
+  'duty-requests': ['warn'],
+  'kms-route': ['warn', 'unchecked'],
+};
 
 const checkNodes = async (context: Context, config: ValidatorConfig): Promise<Finding[]> => {
+  await awaitProofs(context, config, { nodes: config.nodes, lease: undefined });
   const findings = (await checkPrepared(context, [config])).map((finding): Finding =>
-    finding.state === 'warn' && requiredChecks.includes(finding.check)
+    unprovenStates[finding.check]?.includes(finding.state)
       ? { ...finding, state: 'fail' }
       : finding,
   );

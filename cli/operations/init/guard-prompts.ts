@@ -362,6 +362,7 @@ export const promptGuards = async (
   const inherited = companions.safeParse(sibling?.companions).data;
   return {
     unit,
+    ...(known?.launches && { launches: known.launches }),
     ...(inherited && { companions: inherited }),
     ...answers,
     guard: mergeSettings({ ...(rpc !== undefined && { rpc }), ...known?.guard }, answers?.guard),

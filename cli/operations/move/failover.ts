@@ -29,6 +29,7 @@ import { randomHex } from '../../../adapters/os/clock.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { requireReleaseCustody, parseValidator, parseFreeText, type Context } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
+import { awaitProofs } from './await-proofs.ts';
 import { parseAt, parseWindow, type MoveWindow } from './move-window.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { formatStep } from './format-step.ts';
@@ -298,6 +299,10 @@ export const failover = async (
   );
 
   if (pending) return joinExecution(context, config.id, pending, options.wait);
+  if (options.kind === 'switchover') {
+    const nodes = config.nodes.filter(({ id }) => (to ? id === to : id !== lease.holder));
+    await awaitProofs(context, config, { nodes, lease });
+  }
 
   const move = {
     validator: config.id,

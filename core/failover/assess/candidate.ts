@@ -1,5 +1,6 @@
 import { nodeName } from '../../config/config.ts';
 import { explainPendingOrder } from '../fencing/power-order.ts';
+import { findObservedFault } from '../readiness/observations.ts';
 import { findReleaseObstacle } from '../readiness/own-key.ts';
 import { findWayBack } from '../../safety/approved-term.ts';
 import type { NodeId } from '../../safety/ids.ts';
@@ -92,16 +93,19 @@ const compareCandidates = (
   const leaving = failedFirst === undefined ? [lease.holder] : [lease.holder, failedFirst];
   const compare = compareNodes(config, { leaving, reports });
   const rank = (node: NodeId): number => tiers.indexOf(getTier(input, lease, node));
-  return (a, b) => rank(a) - rank(b) || compare(a, b);
+  const isFaulty = (node: NodeId): number => Number(findObservedFault(input, node) !== null);
+  return (a, b) => isFaulty(a) - isFaulty(b) || rank(a) - rank(b) || compare(a, b);
 };
 
 const getMoveKind = ({ request, verdict }: AssessInput, lease: Lease): MoveKind => {
   const isPlanned = request.kind === 'switchover';
   const isOnward = request.onward !== undefined;
+  // An operator may also request a failover of a validator that signs.
+  const isDown = isOnward || isMidMove(lease) || (!isPlanned && verdict !== 'healthy');
   return {
-    // An operator may also request a failover of a validator that signs.
-    isDown: isOnward || isMidMove(lease) || (!isPlanned && verdict !== 'healthy'),
+    isDown,
     isPlanned,
+    heedsFaults: !isDown,
     comparesBuilds: !isOnward && !(isPlanned && request.cause.kind === 'operator'),
     mayRenewHolder: true,
   };

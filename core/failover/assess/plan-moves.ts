@@ -1,4 +1,5 @@
 import { nodeName, type ValidatorConfig } from '../../config/config.ts';
+import type { FactsByNode } from '../../guard/facts.ts';
 import type { Machine } from '../placement/machines.ts';
 import { getPrincipalName } from '../../safety/approval.ts';
 import type { NodeId, Term, ValidatorId } from '../../safety/ids.ts';
@@ -30,6 +31,7 @@ export interface MoveSubject {
   readonly lease: Lease | undefined;
   readonly paused?: { readonly by: string; readonly reason: string } | null | undefined;
   readonly reports?: Readonly<Record<string, NodeReport | undefined>>;
+  readonly guardFacts?: FactsByNode | undefined;
   readonly silent?: readonly string[];
   readonly quarantined?: readonly NodeId[];
   readonly pendingOrders?: PendingOrders | undefined;
@@ -162,7 +164,8 @@ const listTargets = (
   const { config, reports = {}, silent = [], quarantined = [], head = null } = subject;
   const { goal, drains } = planner;
   const move = goal.kind === 'lost-machine' ? moveKinds.outage : moveKinds.planned;
-  const facts = { config, lease, reports, silent, quarantined, head, obstacle: null };
+  const { guardFacts } = subject;
+  const facts = { config, lease, reports, guardFacts, silent, quarantined, head, obstacle: null };
   // The plan shares out the free places itself.
   const state = { ...facts, pendingOrders: subject.pendingOrders, drains, loads: {} };
   const compare = compareNodes(config, { leaving: [lease.holder], reports });

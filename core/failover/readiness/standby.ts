@@ -17,6 +17,7 @@ import {
   type Unavailability,
 } from '../placement/placement.ts';
 import { explainInactiveKeys, hasDistinctKeys } from './distinct-keys.ts';
+import { explainUnproven, findObservedFault } from './observations.ts';
 import { explainStuck } from './stuck-standby.ts';
 import type { ValidatorState } from './validator-state.ts';
 
@@ -27,7 +28,14 @@ import type { ValidatorState } from './validator-state.ts';
 
 export interface NodeFacts extends Pick<
   ValidatorState,
-  'config' | 'reports' | 'silent' | 'quarantined' | 'pendingOrders' | 'head' | 'obstacle'
+  | 'config'
+  | 'reports'
+  | 'guardFacts'
+  | 'silent'
+  | 'quarantined'
+  | 'pendingOrders'
+  | 'head'
+  | 'obstacle'
 > {
   readonly lease: Pick<Lease, 'holder'> | undefined;
 }
@@ -39,6 +47,8 @@ export interface MoveKind {
   readonly isDown: boolean;
   /** The holder signs, so the move can wait until the node is exactly as configured. */
   readonly isPlanned: boolean;
+  /** A node whose guard has seen that it would not sign must not replace one that may. */
+  readonly heedsFaults?: boolean;
   /** The node's guard must share a protocol with the holder's. */
   readonly comparesBuilds: boolean;
   /** The holder is judged as the candidate for a new term, and not as it is now. */
@@ -50,7 +60,13 @@ export interface MoveKind {
 export const moveKinds = {
   outage: { isDown: true, isPlanned: false, comparesBuilds: true, mayRenewHolder: true },
   /** An operator's failover of a validator that signs. */
-  manual: { isDown: false, isPlanned: false, comparesBuilds: true, mayRenewHolder: false },
+  manual: {
+    isDown: false,
+    isPlanned: false,
+    heedsFaults: true,
+    comparesBuilds: true,
+    mayRenewHolder: false,
+  },
   /** An operator's switchover, which is also how an upgrade crosses several releases. */
   planned: { isDown: false, isPlanned: true, comparesBuilds: false, mayRenewHolder: false },
   /** The move is decided, or none is intended. Only the node's own health counts. */
@@ -78,6 +94,13 @@ const checkMachine = ({ code, reason }: Unavailability): StandbyPrecondition => 
   seen: reason,
   why: reason,
 });
+
+const explainObserved = (facts: NodeFacts, node: NodeId, move: MoveKind): string | null => {
+  if (move.isDown && !move.heedsFaults) return null;
+  const fault = move.heedsFaults ? findObservedFault(facts, node) : null;
+  const reason = move.isPlanned ? explainUnproven(facts, node) : fault;
+  return reason && dropPeriod(reason);
+};
 
 const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPrecondition[] => {
   const { config, lease, reports, head, obstacle } = facts;
@@ -123,6 +146,7 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
       : 'it is not synced';
   const diskFull = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
   const order = explainPendingOrder(facts.pendingOrders, node);
+  const observed = explainObserved(facts, node, move);
   return [
     { gate: 'reported', seen: `report ${report.sequence}`, required: 'a report', why: null },
     ...(order === null
@@ -186,6 +210,9 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
           ? `its guard is build ${formatBuild(report.build)}, but the holder's is ${formatBuild(build)}`
           : null,
     },
+    ...(observed === null
+      ? []
+      : [{ gate: 'observed', seen: observed, required: 'seen to work', why: observed }]),
     {
       gate: 'alive',
       seen: silent ? 'no new reports' : 'new reports',

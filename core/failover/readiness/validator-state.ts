@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../config/config.ts';
+import type { FactsByNode } from '../../guard/facts.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -15,6 +16,8 @@ import type { Obstacle } from './stuck-standby.ts';
 export interface StoredFacts extends PlacementFacts {
   readonly lease: Lease | undefined;
   readonly reports: Readonly<Record<string, NodeReport | undefined>>;
+  /** Absent if they were not read. They never keep a validator that is down from failing over. */
+  readonly guardFacts?: FactsByNode | undefined;
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
   /** Absent if they were not read. Every step that gives a node the key reads them itself. */

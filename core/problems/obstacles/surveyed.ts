@@ -49,7 +49,7 @@ const checkStandbys = (snapshot: LeasedSnapshot): Sighting[] => {
   const state = toValidatorState(snapshot, snapshot.config);
   const standbys = listStandbys(snapshot).map((node) => ({
     ...node,
-    ...getReadiness(state, node.id, { ...moveKinds.outage, ignoresKeys: true }),
+    ...getReadiness(state, node.id, { ...moveKinds.outage, heedsFaults: true, ignoresKeys: true }),
   }));
   const hasSpare = standbys.some(({ reason }) => reason === null);
   return standbys.flatMap(({ id, name, reason, unavailable }) => {

@@ -5,10 +5,14 @@ import {
   readdirSync,
   readFileSync,
   readlinkSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs';
+import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { runCommand } from '../../../adapters/os/commands.ts';
+import { findNodeHome } from '../../../chains/cometbft/node/node-home.ts';
 import type { Invocation } from '../../../chains/interface/node/launch.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import type { Identity } from '../../../core/safety/term-keys.ts';
@@ -38,6 +42,9 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
   const state = {
     lease: undefined as Lease | undefined,
     published: undefined as Identity | undefined,
+    /** False for a node whose signer is overridden where Baton does not look. */
+    readsSettings: true,
+    kmsFailure: null as string | null,
     running: null as Invocation | null,
     get isEnabled(): boolean {
       return client.isEnabled;
@@ -55,6 +62,17 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
     if (state.stepsLeft < 0) throw new Error('killed');
   };
   const guard = getGuardUnit(config);
+  const signerSocket = createServer((socket) => socket.destroy()).unref();
+  /** As a CometBFT node does once it has loaded, if its settings name its guard. */
+  const listenForGuard = (): void => {
+    const socket = String(config.chain['socket']);
+    const path = socket.replace('unix://', '');
+    if (config.chain.kind !== 'cometbft' || !existsSync(dirname(path))) return;
+    if (!state.running || signerSocket.listening || !state.readsSettings) return;
+    if (findNodeHome([readCommand()])?.signerAddress !== socket) return;
+    rmSync(path, { force: true });
+    signerSocket.listen(path);
+  };
   const host: MemoryHost = new MemoryHost(({ unit, isMain, onExit }) => {
     if (!isMain) onExit(0);
     else if (unit === guard) {
@@ -66,7 +84,10 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
       state.onClientStart();
     }
     const signal = (): void => {
-      if (unit !== guard) state.running = null;
+      if (unit !== guard) {
+        state.running = null;
+        signerSocket.close();
+      }
       onExit(0);
     };
     return { pid: 7, signal };
@@ -89,7 +110,10 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
   const clock = new VirtualClock();
   const machine: NodeMachine = {
     config,
-    clock,
+    // Nothing else advances the clock while a command waits.
+    clock: Object.assign(new VirtualClock(), {
+      sleep: () => setImmediate(listenForGuard()),
+    }),
     print: step,
     run: runCommand,
     systemctl: async (...args) => {
@@ -121,6 +145,7 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
         writer: String(state.guards),
         distress: readMarker(stateDir) === null ? null : 'OwnKey: yes',
       }),
+    findKmsFailure: async () => state.kmsFailure,
     unitFolder: join(dir, 'units'),
     readDropIn: () => {
       step();
@@ -144,7 +169,9 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
     );
   };
   const setCommand = (command: string): void => write(unitFile, command);
-  return { dir, config, clock, machine, state, write, read, setCommand, startClient, snapshot };
+  const loseSocket = (): void => void signerSocket.close();
+  const files = { write, read, snapshot };
+  return { dir, config, clock, machine, state, ...files, setCommand, startClient, loseSocket };
 };
 
 /** A prepared node without any files. */

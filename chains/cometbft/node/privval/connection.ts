@@ -1,9 +1,11 @@
 import { createConnection, type Socket } from 'node:net';
 import { constants, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { logFailure } from '../../../../adapters/os/failure-log.ts';
+import { logFailure, logAndReturn } from '../../../../adapters/os/failure-log.ts';
 import { durationMs, type Clock } from '../../../../core/safety/time.ts';
+import type { DriverOptions } from '../../../interface/node/driver.ts';
 import type { Horizon } from '../../../shared/signer/horizon.ts';
+import { createSocketCleaner } from '../stale-socket.ts';
 import { FrameReader } from './frames.ts';
 import type { RawBytes } from './raw-bytes.ts';
 import {
@@ -55,6 +57,8 @@ export interface ConnectionOptions {
   readonly beforeDuty?: (height: number) => Promise<void>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
+  /** Without it, the guard leaves the file of a dead node's socket in place. */
+  readonly runOutside?: DriverOptions['runOutside'];
   /** Called for a request that is unknown, unreadable or never signable. */
   readonly onUnsupported?: (reason: string) => void;
   /** Called with each duty's chain id. If it returns false, the caller reports the refusal itself. */
@@ -158,7 +162,8 @@ export class Connection {
 
   /** Dials and serves until the signal aborts. An error ends only the current connection. */
   async run(): Promise<void> {
-    const { clock, signal } = this.#options;
+    const { clock, signal, path, runOutside } = this.#options;
+    const onRefused = runOutside && createSocketCleaner(path, runOutside);
     let retryMs = minRetryMs;
     while (!signal.aborted) {
       let socket: Socket | null = null;
@@ -175,6 +180,9 @@ export class Connection {
       } catch (error) {
         if (!signal.aborted) logFailure('Serving the privval socket', error);
         retryMs = Math.min(maxRetryMs, retryMs * 2);
+        if ((error as NodeJS.ErrnoException).code === 'ECONNREFUSED') {
+          await onRefused?.().catch(logAndReturn("Removing the dead node's socket", undefined));
+        }
       } finally {
         this.#isConnected = false;
         socket?.destroy();

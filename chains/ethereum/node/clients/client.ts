@@ -39,6 +39,17 @@ export interface KeySources {
   readonly conflicts?: readonly Obstacle[];
 }
 
+/** Where a client finds a key's fee recipient, in the order in which it looks. */
+export interface RecipientSettings {
+  /** From a file that its options name. */
+  readonly configured?: (key: string) => string | undefined;
+  /** From the files in which its keymanager API stores each key's settings. */
+  readonly stored?: (key: string) => string | undefined;
+  /** Why `stored` cannot be read, as a clause. */
+  readonly hiddenStore?: string | undefined;
+  readonly fallback: string | undefined;
+}
+
 export interface ClientView {
   readonly settings: Settings;
   readonly dataFolder: string;
@@ -70,6 +81,10 @@ export interface ClientRules extends SettingsSyntax {
   defaultDataFolder(facts: { settings: Settings; userHome: string; dataHome: string }): string;
   findSlashingProtection(view: ClientView): string;
   findKeys(view: ClientView, mode: EthereumNode['mode']): KeySources;
+  /** @throws if its settings cannot be read. */
+  findRecipients(view: ClientView): RecipientSettings;
+  /** Where its keymanager API listens once it is on. Null if that needs TLS. */
+  findApi(view: ClientView): { port: string; tokenFile: string | undefined } | null;
   /** Tells the operator how to make the client use the remote signer at `url`. */
   explainSigner(url: string, view: ClientView): string;
 }

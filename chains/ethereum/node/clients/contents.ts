@@ -1,9 +1,11 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { readClientFile } from '../../../../adapters/os/client-files.ts';
+import { readClientFile, listClientFolder } from '../../../../adapters/os/client-files.ts';
 import type { FileContent } from '../../../interface/node/layout.ts';
+import type { EthereumNode } from '../../config.ts';
 import type { InspectedClient } from './client.ts';
 import { findPublicKeys, listFiles, listNamedKeys, readFile } from './key-files.ts';
+import { keySettingsFile } from './nimbus.ts';
 import { findInnerPath, locateAll } from './paths.ts';
 import { listWalletKeys } from '../../keys/prysm-wallet.ts';
 import { walletFile } from './prysm.ts';
@@ -73,14 +75,20 @@ const listPasswords = (client: InspectedClient, keyFile: string, publicKey: stri
     );
   });
 
-export const listAccessories = (clients: readonly InspectedClient[], keyFile: string): string[] => {
+export const listAccessories = (
+  clients: readonly InspectedClient[],
+  keyFile: string,
+  mode: EthereumNode['mode'],
+): string[] => {
   const [publicKey] = listNamedKeys(readClientFile(keyFile) ?? '') ?? [];
   if (publicKey === undefined) return [];
   // A key's empty folder stops Lodestar from starting, and Lighthouse from importing that key.
   const folder = dirname(keyFile);
+  const staysInUse = (name: string): boolean =>
+    name === 'remote_keystore.json' || (mode === 'signer' && keySettingsFile.test(name));
   const hasOwnFolder =
     findPublicKeys(basename(folder)).includes(publicKey) &&
-    !existsSync(join(folder, 'remote_keystore.json'));
+    !listClientFolder(folder).some(staysInUse);
   const paths = [
     hasOwnFolder ? folder : `${keyFile}.lock`,
     ...clients.flatMap((client) => listPasswords(client, keyFile, publicKey)),

@@ -33,12 +33,20 @@ const readDefinitions = (view: ClientView): Definitions => {
   throw new Error(`entry ${Number(index) + 1} of ${file} has no valid ${String(field)}`);
 };
 
-/** The fee recipients of single keys. Null if their list is not on this machine. */
-export const listKeyRecipients = (view: ClientView): string[] | null => {
-  if (view.locate(findKeyList(view)) === null) return null;
-  return readDefinitions(view)
-    .map((entry) => entry.suggested_fee_recipient ?? '')
-    .filter((value) => !['', '~', 'null'].includes(value));
+const findRecipients: ClientRules['findRecipients'] = (view) => {
+  const keyList = findKeyList(view);
+  if (view.locate(keyList) === null) throw new Error(`${keyList} is not on this machine`);
+  const entries = readDefinitions(view).flatMap(
+    ({ enabled, voting_public_key: key, suggested_fee_recipient: address = '' }) =>
+      enabled && !['', '~', 'null'].includes(address)
+        ? [[key.toLowerCase(), address] as const]
+        : [],
+  );
+  const byKey = new Map(entries);
+  return {
+    stored: (key) => byKey.get(key),
+    fallback: view.settings.get('suggested-fee-recipient'),
+  };
 };
 
 const listKeystores = (entries: Definitions): string[] =>
@@ -68,7 +76,12 @@ export const lighthouse: ClientRules = {
     return join(userHome, '.lighthouse', settings.get('network') ?? unnamed);
   },
   findSlashingProtection: (view) => join(findFolder(view), 'slashing_protection.sqlite'),
-  findKeys: (view) => {
+  findRecipients,
+  findApi: (view) => ({
+    port: view.settings.get('http-port') ?? '5062',
+    tokenFile: view.settings.get('http-token-path') ?? join(findFolder(view), 'api-token.txt'),
+  }),
+  findKeys: (view, mode) => {
     const folder = findFolder(view);
     const keyList = findKeyList(view);
     const entries = readDefinitions(view);
@@ -93,10 +106,13 @@ export const lighthouse: ClientRules = {
         .flatMap((entry) => toSigners([entry.url ?? ''], [entry.voting_public_key])),
       conflicts: defined.slice(0, 1).map((file) => ({
         cause: `${keyList} names ${file}, without which Lighthouse does not start`,
-        fix: 'Remove the entries of type local_keystore. If no entry remains, write [] into the file.',
+        fix:
+          mode === 'signer'
+            ? 'In each entry, remove the fields that begin with voting_keystore, and keep the others, such as suggested_fee_recipient.'
+            : "Copy each entry's suggested_fee_recipient, gas_limit and graffiti to chain.keymanager.proposers in the guards' file. Then remove the entries of type local_keystore. If no entry remains, write [] into the file.",
       })),
     };
   },
   explainSigner: (url, view) =>
-    `In ${findKeyList(view)}, give each key an enabled entry with "type: web3signer" and "url: ${url}".`,
+    `In ${findKeyList(view)}, give each key's entry "type: web3signer" and "url: ${url}", and keep it enabled.`,
 };

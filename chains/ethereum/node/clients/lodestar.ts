@@ -1,8 +1,15 @@
 import { join } from 'node:path';
-import type { ClientRules } from './client.ts';
+import * as z from 'zod';
+import type { ClientRules, ClientView } from './client.ts';
 import { listFiles, readRemoteKeys, toSigners } from './key-files.ts';
+import { readProposerFile, readSettingsFile } from './proposer-file.ts';
 
 const urlOptions = ['externalSigner.url', 'externalSigner.urls'];
+
+const storedProposer = z.object({ feeRecipient: z.string().optional() }).optional();
+
+const findDatabase = ({ settings, dataFolder }: ClientView): string =>
+  settings.get('validatorsDbDir') ?? join(dataFolder, 'validator-db');
 
 export const lodestar: ClientRules = {
   name: 'Lodestar',
@@ -17,8 +24,24 @@ export const lodestar: ClientRules = {
   variablePrefix: /^LODESTAR_/,
   defaultDataFolder: ({ settings, dataHome }) =>
     join(dataHome, 'lodestar', settings.get('network') ?? 'mainnet'),
-  findSlashingProtection: ({ settings, dataFolder }) =>
-    settings.get('validatorsDbDir') ?? join(dataFolder, 'validator-db'),
+  findSlashingProtection: findDatabase,
+  findRecipients: (view) => {
+    const { settings, dataFolder } = view;
+    const file = readProposerFile(view, settings.get('proposerSettingsFile'));
+    const folder = settings.get('proposerDir') ?? join(dataFolder, 'proposerConfigs');
+    return {
+      ...file,
+      stored: (key) =>
+        storedProposer.parse(readSettingsFile(view, join(folder, key)))?.feeRecipient,
+      // Unlike the other clients, it prefers the option to the file's default.
+      fallback: settings.get('suggestedFeeRecipient') ?? file.fallback,
+    };
+  },
+  findApi: (view) => ({
+    port: view.settings.get('keymanager.port') ?? '5062',
+    tokenFile:
+      view.settings.get('keymanager.tokenFile') ?? join(findDatabase(view), 'api-token.txt'),
+  }),
   findKeys: (view) => {
     const { settings, dataFolder } = view;
     const findFolder = (name: string): string =>

@@ -1,9 +1,12 @@
 import { join } from 'node:path';
 import type { ClientRules, ClientView } from './client.ts';
-import { listFiles, readRemoteKeys } from './key-files.ts';
+import { listFiles, readFile, readRemoteKeys } from './key-files.ts';
 
 const findFolder = ({ settings, dataFolder }: ClientView): string =>
   settings.get('validators-dir') ?? join(dataFolder, 'validators');
+
+/** The files in which it keeps a key's own settings, beside the keystore. It reads them for a remote key too. */
+export const keySettingsFile = /^(suggested_|graffiti|payload_builder)/;
 
 export const nimbus: ClientRules = {
   name: 'Nimbus',
@@ -19,6 +22,19 @@ export const nimbus: ClientRules = {
   variablePrefix: /^NIMBUS_(VALIDATOR_CLIENT|BEACON_NODE)_/,
   defaultDataFolder: ({ userHome }) => join(userHome, '.cache', 'nimbus', 'BeaconNode'),
   findSlashingProtection: (view) => join(findFolder(view), 'slashing_protection.sqlite3'),
+  findRecipients: (view) => {
+    const folder = findFolder(view);
+    if (view.locate(folder) === null) throw new Error(`${folder} is not on this machine`);
+    return {
+      stored: (key) =>
+        readFile(view, join(folder, key, 'suggested_fee_recipient.hex')) || undefined,
+      fallback: view.settings.get('suggested-fee-recipient'),
+    };
+  },
+  findApi: ({ settings }) => ({
+    port: settings.get('keymanager-port') ?? '5052',
+    tokenFile: settings.get('keymanager-token-file'),
+  }),
   findKeys: (view) => {
     const { settings, dataFolder } = view;
     const folder = findFolder(view);

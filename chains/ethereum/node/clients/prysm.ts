@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { ClientRules, ClientView } from './client.ts';
 import { findPublicKeys, listFiles, readFile, toSigners } from './key-files.ts';
+import { readProposerFile } from './proposer-file.ts';
 
 const walletKinds = ['direct', 'derived'];
 export const walletFile = 'all-accounts.keystore.json';
@@ -10,8 +11,11 @@ const exists = (view: ClientView, file: string): boolean => listFiles(view, file
 const findPath = ({ settings, userHome }: ClientView, option: string): string | undefined =>
   settings.get(option)?.replace(/^~(?=\/)/, userHome);
 
+const getDefaultWallet = ({ userHome }: ClientView): string =>
+  join(userHome, '.eth2validators', 'prysm-wallet-v2');
+
 const findWallet = (view: ClientView): string =>
-  findPath(view, 'wallet-dir') ?? join(view.userHome, '.eth2validators', 'prysm-wallet-v2');
+  findPath(view, 'wallet-dir') ?? getDefaultWallet(view);
 
 export const prysm: ClientRules = {
   name: 'Prysm',
@@ -37,6 +41,25 @@ export const prysm: ClientRules = {
     const legacy = [...walletKinds, ''].map((kind) => join(findWallet(view), kind, 'validator.db'));
     return [file, ...legacy].find((path) => exists(view, path)) ?? file;
   },
+  findRecipients: (view) => {
+    const { settings } = view;
+    const source =
+      settings.get('proposer-settings-url') ?? findPath(view, 'proposer-settings-file');
+    const file = readProposerFile(view, source);
+    return {
+      ...file,
+      // A file with any key's entry replaces all those of the database.
+      hiddenStore: file.configured ? undefined : 'its database may give a key another address',
+      // With a file, it ignores the option.
+      fallback: source === undefined ? settings.get('suggested-fee-recipient') : file.fallback,
+    };
+  },
+  findApi: (view) => ({
+    port: view.settings.get('http-port', 'grpc-gateway-port') ?? '7500',
+    tokenFile:
+      view.settings.get('keymanager-token-file', 'validator-api-bearer-file') ??
+      join(getDefaultWallet(view), 'auth-token'),
+  }),
   findKeys: (view, mode) => {
     const { settings } = view;
     const wallet = findWallet(view);

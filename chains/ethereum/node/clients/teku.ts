@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { Obstacle } from '../../../interface/node/launch.ts';
 import type { ClientRules, ClientView } from './client.ts';
 import { listFiles, readRemoteKeys, toSigners } from './key-files.ts';
+import { readEntries, readProposerFile } from './proposer-file.ts';
 
 const exitOption = 'exit-when-no-validator-keys-enabled';
 
@@ -27,6 +28,23 @@ export const teku: ClientRules = {
   variablePrefix: /^TEKU_/,
   defaultDataFolder: ({ dataHome }) => join(dataHome, 'teku'),
   findSlashingProtection: (view) => join(findFolder(view), 'slashprotection'),
+  findRecipients: (view) => {
+    const file = readProposerFile(view, view.settings.get('validators-proposer-config'));
+    return {
+      ...file,
+      stored: readEntries(view, join(findFolder(view), 'key-manager', 'api-proposer-config.json')),
+      fallback: file.fallback ?? view.settings.get('validators-proposer-default-fee-recipient'),
+    };
+  },
+  findApi: (view) => {
+    const { settings } = view;
+    if (settings.get('validator-api-ssl-enabled') !== 'false') return null;
+    const usual = join(findFolder(view), 'key-manager', 'validator-api-bearer');
+    return {
+      port: settings.get('validator-api-port') ?? '5052',
+      tokenFile: settings.get('validator-api-bearer-file') ?? usual,
+    };
+  },
   findKeys: (view, mode) => {
     const { settings } = view;
     const managed = join(findFolder(view), 'key-manager');

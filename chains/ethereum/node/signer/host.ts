@@ -12,8 +12,9 @@ import { readCarriedWatermark } from '../carried-state.ts';
 import type { EthereumNode } from '../../config.ts';
 import { beaconDown, checkBeaconHealth } from '../health.ts';
 import { toEthereumWatermark, type EthereumWatermark } from '../../protocol/watermark.ts';
+import { AttesterWatch } from './attester-watch.ts';
 import { Callers } from './callers.ts';
-import { getFeeRecipient, isForBuilders, signRequest } from './duties.ts';
+import { getFeeRecipient, isForBuilders, signRequest, type SigningRequest } from './duties.ts';
 import { HistoryShrinker } from './history-shrinker.ts';
 import { Refusals } from './refusals.ts';
 import { RefusedVotes } from './refused-votes.ts';
@@ -42,6 +43,8 @@ export class SignerHost {
   readonly #callers: Callers;
   readonly #refusals: Refusals;
   readonly #refusedVotes = new RefusedVotes();
+  readonly #attester: AttesterWatch;
+  readonly #publishFacts: DriverOptions['publishFacts'];
   #isServing = false;
 
   /**
@@ -56,11 +59,15 @@ export class SignerHost {
     readonly clock: Clock;
     readonly unitUid?: DriverOptions['unitUid'];
     readonly containerUid?: DriverOptions['containerUid'];
+    readonly publishFacts?: DriverOptions['publishFacts'];
   }) {
     const { chain, stateDir, state, isOpen } = options;
     this.#chain = chain;
     this.#clock = options.clock;
     this.#refusals = new Refusals(options.clock);
+    this.#attester = new AttesterWatch(chain, options.clock);
+    this.#publishFacts = options.publishFacts;
+    this.#publish();
     this.#forkVersion = chain.genesisForkVersion;
     const { unitUid = async () => process.getuid?.() ?? null } = options;
     const { clientUid } = chain;
@@ -113,6 +120,13 @@ export class SignerHost {
     return this.#isServing;
   }
 
+  #publish(): void {
+    this.#publishFacts?.({
+      dutyRequests: this.#attester.state,
+      refusedRegistration: this.#refusals.refusedRegistration,
+    });
+  }
+
   #toSlot(watermark: EthereumWatermark | null): number {
     return watermark === null
       ? 0
@@ -126,13 +140,10 @@ export class SignerHost {
    * Returns the reason to refuse this request even from the client, or null. The signer itself
    * refuses what it cannot parse.
    */
-  async #checkPolicy(publicKey: string, body: unknown): Promise<string | null> {
-    const { data: duty } = signRequest.safeParse(body);
-    if (duty === undefined) return null;
+  async #checkPolicy(key: string, duty: SigningRequest): Promise<string | null> {
     const createBeaconEndpoint = (): Endpoint =>
       createEndpoint(this.#chain.beacon, this.#clock.timeout(durationMs(1_000)));
     if (duty.type === 'VOLUNTARY_EXIT') {
-      const key = `0x${publicKey.slice(-96).toLowerCase()}`;
       if (this.#chain.exitKeys?.includes(key) !== true) {
         return `${key} is not in chain.exitKeys of the guard. List it there only if it should exit, which cannot be undone`;
       }
@@ -149,7 +160,10 @@ export class SignerHost {
     if (recipient !== undefined) {
       const isAllowed =
         this.#chain.feeRecipients?.some((allowed) => allowed.toLowerCase() === recipient) ?? true;
-      return isAllowed ? null : `${recipient} is not in chain.feeRecipients of the guard`;
+      const reason = isAllowed ? null : `${recipient} is not in chain.feeRecipients of the guard`;
+      // Only its own keys are remembered, so that a client cannot fill the guard's memory.
+      if (this.#chain.publicKeys.includes(key)) this.#refusals.onRegistration(key, reason);
+      return reason;
     }
     const position = getSlashablePosition(duty);
     return position ? this.#horizon.check(this.#toSlot(position)) : null;
@@ -171,7 +185,10 @@ export class SignerHost {
         publicKeys: this.signer.publicKeys,
         admits: (caller) => this.#callers.admits(caller),
         sign: async (publicKey, body) => {
-          const reason = await this.#checkPolicy(publicKey, body);
+          const key = `0x${publicKey.slice(-96).toLowerCase()}`;
+          const { data: duty } = signRequest.safeParse(body);
+          if (duty) this.#attester.onRequest(key, duty);
+          const reason = duty ? await this.#checkPolicy(key, duty) : null;
           const outcome: BlsOutcome =
             reason === null ? await sign(publicKey, body) : { ok: false, status: 412, reason };
           if (this.signer.loaded) this.#refusedVotes.onOutcome(body, outcome);
@@ -216,6 +233,8 @@ export class SignerHost {
     this.#compactHistory();
     const { synced, height, isReachable } = await checkBeaconHealth(this.#chain.beacon, signal);
     this.#horizon.recordHead(height);
+    this.#attester.onHead(synced && !status.fault ? height : null);
+    this.#publish();
     if (!status.isActivated) this.#refusedVotes.clear();
     if (status.isActivated && !this.signer.loaded) {
       return {

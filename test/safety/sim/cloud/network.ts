@@ -19,7 +19,7 @@ export interface Caller {
   /** How long the client waits for a response, including its own retries. */
   readonly timeoutMs: number;
   /** Whether requests get out, and whether responses get back. */
-  readonly line: () => { readonly out: boolean; readonly back: boolean };
+  readonly line: (service: ServiceName) => { readonly out: boolean; readonly back: boolean };
 }
 
 /** What the service does. `staleMs` is the age of the state that a stale read may see. */
@@ -80,7 +80,7 @@ export class Wire {
     const site = `${caller.actor} ${request.site}`;
     const drawn = this.#faults.draw(site, request.kind)[0];
     const fault = this.outages.draw(request.service) ?? drawn;
-    const { out, back } = caller.line();
+    const { out, back } = caller.line(request.service);
     return new Promise((resolve, reject) => {
       let open = true;
       const { signal } = request;
@@ -117,7 +117,7 @@ export class Wire {
           this.#serve(request.effect, fault === 'stale' ? staleMs : 0, (result) => {
             if (!responds) return;
             this.#later(backMs, site, () => {
-              if (!caller.line().back) {
+              if (!caller.line(request.service).back) {
                 fail(caller.timeoutMs, 'TimeoutError');
               } else {
                 end(() => {

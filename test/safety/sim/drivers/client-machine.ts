@@ -62,6 +62,7 @@ export class ClientMachine extends Machine implements Daemon {
   isBeaconDown = false;
   /** It responds, but follows the chain no more, and neither does the client's fallback. */
   isBeaconStalled = false;
+  isFullNode = false;
   readonly #client: ClientOptions;
   #docker: Docker | undefined;
   #definition!: UnitDefinition;
@@ -104,6 +105,7 @@ export class ClientMachine extends Machine implements Daemon {
           ...{ name, home, keyDir, hasOwnKey, process },
           callGuard: (request) => this.#guardServer?.(request) ?? null,
           isStalled: () => this.isBeaconStalled,
+          isFullNode: () => this.isFullNode,
           onSigned: (isCurrent) => client.onSigned(this, isCurrent),
         }),
     });

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../../../adapters/os/commands.ts';
@@ -83,6 +84,7 @@ export const repeatHandOver = (
     findUid: async () => clientUser.uid,
     unitFolder: join(host.config.paths.stateDir, 'units'),
     readDropIn: () => '',
+    findKmsFailure: () => assert.fail('a repeated hand-over must not depend on KMS'),
     property: async (unit, name) => {
       if (unit !== guardUnit) return host.property(unit, name);
       // A fence masks both units, whereas `guardMasked` alone stands for a stop.

@@ -22,6 +22,8 @@ export interface Site {
   readonly callGuard: Handler;
   /** Ethereum: its beacon nodes have lost the chain. */
   readonly isStalled?: () => boolean;
+  /** It follows the chain and connects to its guard, but does no duty, as a Sei node in mode `full`. */
+  readonly isFullNode?: () => boolean;
   /** @param isCurrent false for a past duty, which a client signs while it catches up. */
   readonly onSigned: (isCurrent: boolean) => void;
 }
@@ -86,7 +88,7 @@ export interface Network extends Enrolment {
   /** CometBFT: from now on, no block is made without the validator's vote. */
   requireValidator?(): void;
   stallFinality?(isStalled: boolean): void;
-  /** Ethereum: none of the keys has been activated, and so none has duties. */
+  /** No key has duties: on Ethereum none has been activated, and on CometBFT it is jailed. */
   deactivateKeys?(): void;
   /** What the stash does before a planned move. @returns how long it takes to have effect. */
   setKeys?(node: string): number;

@@ -4,7 +4,9 @@ import { getHandOverRules } from '../../../../chains/registries/nodes.ts';
 import { parseConfig, parseNode } from '../../../../chains/cometbft/config.ts';
 import type { Driver, DriverOptions } from '../../../../chains/interface/node/driver.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
+import { watchKmsRoute } from '../../../../guard/aws/kms-route.ts';
 import type { Succession } from '../../../../guard/machine/succession.ts';
+import { FactsPublisher } from '../../../../guard/reporting/facts-publisher.ts';
 import type { ValidatorUnit } from '../../../../guard/unit/validator-unit.ts';
 import { unreadLaunch } from '../../../../chains/interface/node/launch.ts';
 import { watchClient } from '../../../../guard/reporting/client-watch.ts';
@@ -80,6 +82,8 @@ export interface MachineOptions {
   readonly folder?: string;
   /** Guards before 0.4.0 do not. */
   readonly publishesLastDuty?: boolean;
+  /** A guard with a daemon always does. */
+  readonly publishesFacts?: boolean;
   readonly rate: number;
   readonly aheadMs: number;
   readonly scheduler: Scheduler;
@@ -137,6 +141,8 @@ interface GuardHost {
   readonly identity: string | null;
   readonly line: typeof connected;
   readonly hasOldGuard: boolean;
+  /** A firewall lets every other request through. */
+  readonly isKmsBlocked: boolean;
   readonly stalePublicKey: string | null;
   readonly credentials: CredentialSource | null;
   readonly nodeUp: boolean;
@@ -217,6 +223,7 @@ export class GuardRun {
   readonly #machine: GuardHost;
   readonly #stopper = new AbortController();
   #ownKey: OwnKeyFollower | undefined;
+  #facts: FactsPublisher | undefined;
   #signer: ConnectionOptions['signer'] | null = null;
   #beforeDuty: ConnectionOptions['beforeDuty'];
   /** A node requests one duty at a time. */
@@ -281,7 +288,10 @@ export class GuardRun {
       actor: `guard ${this.#machine.label}`,
       arn: options.node.principal,
       timeoutMs: config.timing.readTimeoutMs,
-      line: () => this.#machine.line,
+      line: (service) =>
+        service === 'kms' && this.#machine.isKmsBlocked
+          ? { out: false, back: false }
+          : this.#machine.line,
     };
     const { scheduler, wire } = options;
     const clients = createClients(wire, options.services(), caller);
@@ -300,6 +310,9 @@ export class GuardRun {
     const clientUnit = this.#machine.daemon?.openUnit(config, clock, ownKey?.requireKeylessStart);
     const unit = isGuardSigner(config) || ownKey?.observes ? undefined : clientUnit;
     if (unit ?? ownKey) this.#watchClient(unit, config, records);
+    if (!this.#machine.hasOldGuard && (clientUnit ?? this.#machine.options.publishesFacts)) {
+      this.#watchFacts(config, records, keys);
+    }
     const parts = { config, clock, table };
     const restart = (): void => {
       this.stop();
@@ -403,6 +416,7 @@ export class GuardRun {
           isDisconnected: () => reporter.health.distress?.code === 'SignerNotDialled',
           write: (found) =>
             records.writeKeyFiles(config, found, clock.timeout(config.timing.readTimeoutMs)),
+          publishFacts: (facts) => this.#facts?.publish(facts),
           onChange: restart,
         },
         this.#stopper.signal,
@@ -429,7 +443,11 @@ export class GuardRun {
     if (memberTable) {
       const { folder } = this.#machine.options;
       if (folder === undefined) throw new TypeError('a member needs a real folder');
-      const node = { ...this.#connectNode(), ...this.#machine.daemon?.driverOptions };
+      const node = {
+        ...this.#connectNode(),
+        ...this.#machine.daemon?.driverOptions,
+        publishFacts: this.#facts?.publish,
+      };
       return createMemberGuard(parts, {
         reporter,
         follower,
@@ -489,6 +507,19 @@ export class GuardRun {
     };
   }
 
+  #watchFacts(config: GuardConfig, records: Records, keys: Keys): void {
+    const { clock } = this.proc;
+    const { signal } = this.#stopper;
+    const facts = new FactsPublisher(clock, (all) =>
+      records.writeFacts(config, all, clock.timeout(config.timing.readTimeoutMs)),
+    );
+    this.#facts = facts;
+    const log = (message: string): void =>
+      this.#machine.options.log(`Guard of ${this.#machine.name}: ${message}`);
+    void watchKmsRoute({ config, keys, clock, publish: facts.publish, log }, signal);
+    void facts.run(signal);
+  }
+
   #watchClient(unit: ValidatorUnit | undefined, config: GuardConfig, records: Records): void {
     const { clock } = this.proc;
     void watchClient(
@@ -502,8 +533,7 @@ export class GuardRun {
         ...(this.#ownKey && { findChangedSetting: this.#ownKey.findChangedSetting }),
         write: (info) =>
           records.writeClient(config, info, clock.timeout(config.timing.readTimeoutMs)),
-        writeFacts: (facts) =>
-          records.writeFacts(config, facts, clock.timeout(config.timing.readTimeoutMs)),
+        publishFacts: (facts) => this.#facts?.publish(facts),
       },
       this.#stopper.signal,
     );
@@ -517,6 +547,7 @@ export class GuardRun {
       return createDriver({
         config,
         maySign,
+        publishFacts: this.#facts?.publish,
         startsWithoutKey: this.#ownKey?.isKeyless ?? (() => true),
         ...(this.#ownKey && { readLaunch: this.#ownKey.readLaunch }),
         unitUid: () => unit.uid(config.unit),
@@ -537,6 +568,7 @@ export class GuardRun {
       config: { ...config, chain: parseNode(config.chain) },
       clock: this.proc.clock,
       maySign,
+      publishFacts: this.#facts?.publish,
     });
   }
 

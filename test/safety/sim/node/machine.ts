@@ -64,6 +64,7 @@ export class Machine {
   stalePublicKey: string | null = null;
   /** Like a guard before protocol 5, it takes the chain id and the keys only from its file. */
   hasOldGuard = false;
+  isKmsBlocked = false;
   chainCut = false;
   #afterThaw: (() => void)[] = [];
 

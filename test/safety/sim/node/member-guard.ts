@@ -45,7 +45,10 @@ export const createMemberGuard = (
     readonly memberTable: MemberTable;
     /** A real folder: the driver keeps the arbiter's write count there. */
     readonly folder: string;
-    readonly node: Pick<CometbftMemberOptions, 'state' | 'dial' | 'fetchJson' | 'restart'>;
+    readonly node: Pick<
+      CometbftMemberOptions,
+      'state' | 'dial' | 'fetchJson' | 'restart' | 'publishFacts'
+    >;
   },
 ): MemberGuard => {
   const { memberTable, folder, node, ...ports } = options;

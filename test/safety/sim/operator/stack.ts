@@ -269,6 +269,7 @@ export class Stack {
       },
       keyId: this.keyId,
       folder,
+      publishesFacts: true,
       publishesLastDuty: this.#shared.seed % 3 !== 0,
       rate: 1 + random.between(-drift, drift),
       aheadMs: random.between(-2_000, 2_000),

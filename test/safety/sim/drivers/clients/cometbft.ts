@@ -79,6 +79,7 @@ class Hub implements Network {
   #requests = 0;
   #chainId = chainId;
   #isHalted = false;
+  #isJailed = false;
   #needsValidator = false;
   readonly #isAgreed: (height: number) => boolean;
 
@@ -132,6 +133,10 @@ class Hub implements Network {
     this.#chainId = id ?? this.#chainId;
   }
 
+  deactivateKeys(): void {
+    this.#isJailed = true;
+  }
+
   requireValidator(): void {
     this.#needsValidator = true;
   }
@@ -151,7 +156,7 @@ class Hub implements Network {
   }
 
   async #vote({ site, files }: Node, height: number): Promise<void> {
-    if (files.signer === 'throwaway') return;
+    if (this.#isJailed || files.signer === 'throwaway' || site.isFullNode?.()) return;
     this.#requests += 1;
     const isSigned =
       files.signer === 'own'
@@ -185,7 +190,7 @@ class Hub implements Network {
         return json({ result: makeCommit({ height, signer: isSigned ? address : null }) });
       }
       case '/validators':
-        return json({ result: makeValidators([address]) });
+        return json({ result: makeValidators(this.#isJailed ? [] : [address]) });
       case '/consensus_state':
         return json(consensusState({ height: head + 1, ...(this.#lacksVote ? waiting : begun) }));
       default:

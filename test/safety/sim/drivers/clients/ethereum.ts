@@ -194,7 +194,8 @@ class BeaconChain implements Network {
       this.#state.voted.add(slot);
     }
     for (const [index, client] of this.#clients.entries()) {
-      const { process, onSigned, isStalled } = client.site;
+      const { process, onSigned, isStalled, isFullNode } = client.site;
+      if (isFullNode?.()) continue;
       const attempt = `${process.pid} ${slot}`;
       if (process.stage !== 'running' || client.lastDone === attempt || isStalled?.()) continue;
       // Each attempt sees another head.

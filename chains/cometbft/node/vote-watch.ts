@@ -1,0 +1,60 @@
+import type { PublishFacts } from '../../../core/guard/facts.ts';
+import type { Clock } from '../../../core/safety/time.ts';
+import type { Health } from '../../interface/node/driver.ts';
+import type { getJson } from '../../shared/rpc/http.ts';
+import { DutyRequests } from '../../shared/signer/duty-requests.ts';
+import { MissDetector } from './miss-detector.ts';
+
+/**
+ * Compares the node's requests with the commits that it has. A commit with the validator's vote
+ * shows that the vote was due, whatever the node itself says about its key or its voting power.
+ */
+
+const maxUnrequestedBlocks = 10;
+/** Longer than a block on any network. */
+const quietMs = 30_000;
+
+interface VoteWatchOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly rpc: string;
+  readonly fetchJson: typeof getJson;
+  /** The validator's address, in upper-case hex. */
+  readonly address: string;
+  readonly publishFacts?: PublishFacts | undefined;
+}
+
+export class VoteWatch {
+  readonly #options: VoteWatchOptions;
+  readonly #misses: MissDetector;
+  readonly #requests: DutyRequests;
+
+  constructor(options: VoteWatchOptions) {
+    const { clock } = options;
+    this.#options = options;
+    this.#misses = new MissDetector(options);
+    this.#requests = new DutyRequests({ clock, maxUnrequested: maxUnrequestedBlocks, quietMs });
+    this.#publish();
+  }
+
+  #publish(): void {
+    this.#options.publishFacts?.({ dutyRequests: this.#requests.state });
+  }
+
+  onRequest(): void {
+    this.#requests.onRequest();
+  }
+
+  /** @returns whether the latest commits lack the validator's vote. */
+  async check(
+    { synced, height, isConnected }: Health & { readonly isConnected: boolean },
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const isMissing = synced && height !== null && (await this.#misses.check(height, signal));
+    const { lastSigned } = this.#misses;
+    // A connected node whose RPC fails for a moment is still the same node.
+    if (!isConnected || (!synced && height !== null)) this.#requests.reset();
+    else if (lastSigned !== null) this.#requests.onDue(lastSigned);
+    this.#publish();
+    return isMissing;
+  }
+}

@@ -1,0 +1,102 @@
+import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { getFirstHolder } from '../../../core/config/node-names.ts';
+import { findFeeChange, missingRequests } from '../../../core/failover/readiness/observations.ts';
+import { formatList } from '../../../core/format.ts';
+import type { FactsByNode, GuardFacts } from '../../../core/guard/facts.ts';
+import { formatRecipient, listRecipients } from '../../../core/guard/fee-recipients.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
+import { diagnose, fail, ok, type Diagnosis, type Finding } from './finding.ts';
+
+/** Checks what each guard has seen of its client and of its route to KMS. */
+
+interface ObservedState {
+  readonly config: ValidatorConfig;
+  readonly lease: Pick<Lease, 'holder'> | undefined;
+  readonly guardFacts: FactsByNode;
+}
+
+const maxListedAddresses = 3;
+
+const checkRequests = ({ dutyRequests }: GuardFacts, validator: string): Diagnosis | undefined => {
+  switch (dutyRequests) {
+    case 'seen':
+      return ok('Its client asks its guard for the duties that are due.');
+    case 'missing':
+      return fail(`It would not sign: ${missingRequests}.`, 'See docs/runbooks/StandbyNotReady.md');
+    case 'awaited':
+      return diagnose(
+        'warn',
+        'Its client has not asked its guard for a duty since it started.',
+        `After the next duty: baton doctor ${validator}`,
+      );
+    case 'none-due':
+      return diagnose(
+        'unchecked',
+        'No duty is due, so nothing shows that its client would ask for one.',
+        `Once the validator has duties: baton doctor ${validator}`,
+      );
+    default:
+      return undefined;
+  }
+};
+
+const checkKmsRoute = ({ kmsRoute }: GuardFacts, validator: string): Diagnosis => {
+  if (kmsRoute === undefined) {
+    const message = 'Its guard does not test its route to KMS.';
+    return diagnose('unchecked', message, `baton upgrade ${validator}`);
+  }
+  if (kmsRoute.state === 'failed') {
+    return fail(
+      `Its guard cannot use KMS, so it could not open the key: ${kmsRoute.cause}`,
+      'Let the node reach KMS in the same way as DynamoDB. Its guard tries again every minute.',
+    );
+  }
+  return kmsRoute.state === 'proven'
+    ? ok('Its guard reaches KMS.')
+    : diagnose('warn', 'Its guard has not reached KMS yet.', `baton doctor ${validator}`);
+};
+
+const checkFees = (state: ObservedState, node: NodeConfig): Diagnosis | undefined => {
+  const { config, lease, guardFacts } = state;
+  const { feeRecipients, refusedRegistration } = guardFacts[node.id] ?? {};
+  const guide = 'docs/guides/ethereum.md#fee-recipients-and-mev-boost';
+  const signer = config.nodes.find(({ id }) => id === lease?.holder) ?? getFirstHolder(config);
+  const change = findFeeChange(guardFacts, { from: signer.id, to: node.id });
+  if (change !== null) {
+    const message = `Its fee recipients differ from those of ${signer.name}: ${change}.`;
+    return fail(message, `Give both clients the same ones: ${guide}`);
+  }
+  if (refusedRegistration !== undefined) {
+    const message = `Its guard refuses a registration: ${refusedRegistration}.`;
+    return fail(message, `Correct the client's fee recipient, or that list: ${guide}`);
+  }
+  if (!feeRecipients) return undefined;
+  const { summary, doubt } = feeRecipients;
+  const addresses = summary ? listRecipients(summary).map(formatRecipient) : [];
+  const listed = formatList(addresses.slice(0, maxListedAddresses));
+  const more = addresses.length > maxListedAddresses ? `, of ${addresses.length} addresses` : '';
+  const known = summary ? [`Its fees go to ${listed}${more}.`] : [];
+  return doubt === undefined
+    ? ok(known.join(''))
+    : diagnose('unchecked', [...known, doubt].join(' '), `Compare the nodes yourself: ${guide}`);
+};
+
+/** A node without a report has no facts, and fails the check `guard`. */
+export const checkObservations = (state: ObservedState): Finding[] => {
+  const { config, guardFacts } = state;
+  return config.nodes.flatMap((node): Finding[] => {
+    const facts = guardFacts[node.id];
+    const subject = { validator: config.id, node: node.name };
+    if (facts === undefined) return [];
+    if (facts === null) {
+      const message = "Its guard's facts cannot be read.";
+      const diagnosis = diagnose('unknown', message, `baton status ${config.id}`);
+      return [{ check: 'kms-route', ...subject, ...diagnosis }];
+    }
+    return Object.entries({
+      'kms-route': checkKmsRoute(facts, config.id),
+      'duty-requests': checkRequests(facts, config.id),
+      'fee-recipients': checkFees(state, node),
+    }).flatMap(([check, diagnosis]) => (diagnosis ? { check, ...subject, ...diagnosis } : []));
+  });
+};

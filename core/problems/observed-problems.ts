@@ -1,0 +1,63 @@
+import type { NodeConfig } from '../config/config.ts';
+import {
+  describeKmsFailure,
+  findFeeChange,
+  missingRequests,
+} from '../failover/readiness/observations.ts';
+import { endWithPeriod } from '../format.ts';
+import type { Finding } from './problem.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+import type { NodeView } from './nodes.ts';
+
+/** The problems in the guards' facts. What keeps a standby from signing is `StandbyNotReady`. */
+
+type Check = (
+  snapshot: ValidatorSnapshot,
+  node: NodeConfig,
+  /** The holder, or the first member of an active-active validator. */
+  first: NodeConfig,
+) => Pick<Finding, 'code' | 'text'> | null;
+
+const checkSigner: Check = ({ lease, guardFacts }, { id, name }) => {
+  if (lease && lease.holder !== id) return null;
+  const facts = guardFacts?.[id];
+  // The chain shows a holder that does not ask, but the other members hide a member.
+  const isIdle = !lease && facts?.dutyRequests === 'missing';
+  const cause = isIdle ? missingRequests : describeKmsFailure(facts);
+  if (cause === null) return null;
+  const effect = isIdle ? 'signs nothing' : 'would not sign after a restart of its guard';
+  return { code: 'SignerAtRisk', text: `${name} ${effect}, because ${endWithPeriod(cause)}` };
+};
+
+const checkFees: Check = ({ guardFacts }, { id, name }, first) => {
+  const change = findFeeChange(guardFacts, { from: first.id, to: id });
+  if (change === null) return null;
+  const text = `The fee recipients of ${name} differ from those of ${first.name}: on ${name}, ${change}. Give both clients the same ones.`;
+  return { code: 'FeeRecipientsDiffer', text };
+};
+
+const checkRegistrations: Check = ({ guardFacts }, { id, name }) => {
+  const reason = guardFacts?.[id]?.refusedRegistration;
+  if (reason === undefined) return null;
+  const text = `The guard of ${name} refuses a registration, so the relays would keep an old one or have none: ${reason}. Correct the client's fee recipient, or add the address to that list.`;
+  return { code: 'RegistrationRefused', text };
+};
+
+/** A silent guard's facts are as old as its report. */
+export const listObservedFindings = (
+  snapshot: ValidatorSnapshot,
+  views: readonly NodeView[],
+): Finding[] => {
+  const { validator, config, lease } = snapshot;
+  const nodes = (config?.nodes ?? []).filter(({ id }) =>
+    views.some((view) => view.id === id && view.guard !== 'silent'),
+  );
+  const first = lease ? config?.nodes.find(({ id }) => id === lease.holder) : nodes[0];
+  if (!first) return [];
+  return nodes.flatMap((node) =>
+    [checkSigner, checkFees, checkRegistrations].flatMap((check) => {
+      const found = check(snapshot, node, first);
+      return found ? [{ ...found, node: node.name, command: `baton doctor ${validator}` }] : [];
+    }),
+  );
+};
