@@ -113,6 +113,8 @@ export const getBudgetMs = (step: BudgetedStep, arrangement: Arrangement, pace: 
     return: arrangement === 'one-node' ? powerMs + restartMs + estimateMs : 0,
     // It ends with a reboot.
     'go back': changeOwnerMs + powerMs + restartMs,
+    // The nodes also restart to begin and to end with cosmovisor.
+    'upgrade under cosmovisor': 3 * restartMs,
     'change the chain id': 3 * dutyMs + restartMs,
     // The guard restarts, and the term is renewed.
     'change the policy': pollMs + dutyMs + moveMs,

@@ -58,6 +58,7 @@ const ofOwnSteps: Readonly<Record<OwnStepName, Expectation>> = {
     required: [],
     allowed: ['distress', 'down', 'refused', 'noChain', 'noChain'],
   },
+  'upgrade under cosmovisor': silence,
   'change the policy': ofNewTerm,
   'restore the policy': ofNewTerm,
   'add a key': ofNewTerm,

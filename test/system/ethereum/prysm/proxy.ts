@@ -25,7 +25,7 @@ interface WireVote {
   };
 }
 interface WireRegistration {
-  readonly message: { readonly fee_recipient: string };
+  readonly message: { readonly fee_recipient: string; readonly pubkey: string };
 }
 
 /** In SSZ, a signed block begins with an offset and its signature. */
@@ -40,6 +40,8 @@ export class RecordingProxy {
   readonly published: PublishedDuty[] = [];
   /** The fee recipients of the signed registrations for relays. */
   readonly registered = new Set<string>();
+  /** The same for each public key. */
+  readonly recipients = new Map<string, Set<string>>();
   /** Publications in a form that it cannot read. */
   unknown = 0;
 
@@ -95,7 +97,15 @@ export class RecordingProxy {
       });
     } else if (path === '/eth/v1/validator/register_validator' && !isSsz) {
       const registrations = JSON.parse(body.toString('utf8')) as WireRegistration[];
-      for (const { message } of registrations) this.registered.add(message.fee_recipient);
+      for (const { fee_recipient: address, pubkey } of registrations.map(
+        ({ message }) => message,
+      )) {
+        this.registered.add(address);
+        this.recipients.set(
+          pubkey,
+          (this.recipients.get(pubkey) ?? new Set<string>()).add(address),
+        );
+      }
     } else if (path.endsWith('blocks') || path.endsWith('attestations')) this.unknown += 1;
   }
 

@@ -123,7 +123,10 @@ class Playbook {
 
   async tryWrapper(): Promise<void> {
     const { site, amber, birch, log } = this.#parts;
-    const upgrade = () => birch.must(`date >${dirname(this.#keyFile)}/../data/upgrade-info.json`);
+    const upgrade = (name: string) =>
+      birch.must(`cd ${dirname(this.#keyFile)}/..
+        mkdir -p cosmovisor/upgrades; cp -a cosmovisor/genesis cosmovisor/upgrades/${name}
+        echo '{"name":"${name}"}' >data/upgrade-info.json`);
     const pid = await amber.show('MainPID');
     log('== an emptied setting');
     for (const machine of [amber, birch]) await this.#setSigner(machine, '');
@@ -139,7 +142,7 @@ class Playbook {
         const kept = await machine.must(`find ${paths.stateDir}/set-aside -type f | xargs cat`);
         if (kept !== this.#key) this.faults.push(`${machine.name} has lost the key file`);
       }
-      await upgrade();
+      await upgrade('v2');
     });
     await this.#expectRefusal('the key on an unlinked node', () => this.#restoreCometbft(birch));
     await this.#correctSigner(amber);
@@ -152,7 +155,7 @@ class Playbook {
     log('== a process that keeps the key after its files are corrected');
     await birch.must(`systemctl stop ${guardUnit}`, limitMs);
     await this.#restoreCometbft(birch);
-    await upgrade();
+    await upgrade('v3');
     await birch.waitForSignature();
     await this.#correctSigner(birch);
     const run = await birch.show('InvocationID');

@@ -82,7 +82,11 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
     start: (options) => startCometbft(options, 'one-node'),
     isOutsideEc2: true,
   },
-  'cometbft-two-nodes': { ...cometbft, start: (options) => startCometbft(options, 'standby') },
+  'cometbft-two-nodes': {
+    // The stand-in for cosmovisor is one of the fake clients.
+    build: async (installation) => (await fake.build(installation)) ?? cometbft.build(),
+    start: (options) => startCometbft(options, 'standby'),
+  },
   'cometbft-active-active': {
     ...cometbft,
     start: (options) => startCometbft(options, 'active-active'),

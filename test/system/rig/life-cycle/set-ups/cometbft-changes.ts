@@ -11,6 +11,7 @@ interface Chain {
   readonly net: Testnet;
   readonly operator: Operator;
   readonly unit: string;
+  readonly program: string;
   readonly home: string;
 }
 
@@ -73,6 +74,60 @@ const changePolicy =
       );
     }
   };
+
+export const cosmovisor = '/usr/local/bin/cosmovisor';
+
+/** Its application takes two seconds to load, and it counts its starts. */
+const formatNewBinary = ({ home, program }: Chain): string => `#!/bin/sh
+[ "$1" = start ] || exit 1
+echo started >>${home}/starts
+sleep 2
+exec ${program} "$@"
+`;
+
+const upgradeNodes = async (chain: Chain, { machines, addFault }: StepSite): Promise<void> => {
+  const { net, unit, home, program } = chain;
+  const dropIn = `/etc/systemd/system/${unit}.d/cosmovisor.conf`;
+  const onAll = async (script: string): Promise<void> => {
+    await Promise.all(machines.map((machine) => machine.type(script)));
+    await sleep(2_000);
+    await eventually(async () => assert(await net.signedAt((await net.head()) - 1)));
+  };
+  const waitForNodes = (): Promise<void> =>
+    eventually(async () => {
+      for (const machine of machines) {
+        assert.match((await machine.sh(readStatus)).stdout, /"catching_up": ?false/);
+      }
+    });
+  const readPids = (): Promise<string[]> =>
+    Promise.all(machines.map((machine) => machine.must(`systemctl show -p MainPID ${unit}`)));
+  for (const machine of machines) {
+    machine.write(`${home}/cosmovisor/upgrades/v2/bin/gaiad`, formatNewBinary(chain), 0o755);
+    machine.write(
+      dropIn,
+      `[Service]\nEnvironment=DAEMON_NAME=gaiad DAEMON_HOME=${home}\nExecStart=\nExecStart=${cosmovisor} run start --home ${home}\n`,
+    );
+  }
+  await onAll(`cd ${home}/cosmovisor; mkdir -p genesis/bin
+    ln -s ${program} genesis/bin/gaiad; ln -s genesis current; chown -R gaia: .
+    systemctl daemon-reload; systemctl restart ${unit}`);
+  await waitForNodes();
+  const pids = await readPids();
+  await onAll(`echo '{"name":"v2"}' >${home}/data/upgrade-info.json`);
+  await waitForNodes();
+  const starts = machines.map((machine) => machine.read(`${home}/starts`).split('\n').length - 1);
+  if (starts.some((count) => count !== 1))
+    addFault(`the new binary started ${starts.join()} times`);
+  if (String(await readPids()) !== String(pids)) addFault('systemd had to restart cosmovisor');
+  await onAll(`rm ${dropIn}; systemctl daemon-reload; systemctl restart ${unit}
+    rm -r ${home}/cosmovisor ${home}/data-backup-v2`);
+};
+
+/** The later steps find the client by its program, so this one restores the guide's unit. */
+export const upgradeUnderCosmovisor = (chain: Chain): OwnStep => ({
+  name: 'upgrade under cosmovisor',
+  make: (site) => site.whilePaused(() => upgradeNodes(chain, site)),
+});
 
 export const listCometbftChanges = (chain: Chain): OwnStep[] => [
   { name: 'renew the term', make: (site) => renewNeededTerm(chain, site) },

@@ -14,7 +14,8 @@ import { machineIds, type Machine } from '../machine.ts';
 import type { Operator } from '../operator.ts';
 import { rigPace, type SetUp, type SetUpOptions, type Witness } from '../set-up.ts';
 import type { TerminalScript } from '../terminal.ts';
-import { listCometbftChanges } from './cometbft-changes.ts';
+import { cosmovisor, listCometbftChanges, upgradeUnderCosmovisor } from './cometbft-changes.ts';
+import { getFakeClient } from './fake-network.ts';
 
 /** docs/guides/cosmos.md, with real CometBFT as one of four validators. */
 
@@ -124,7 +125,7 @@ const leaveArbiter = async (operator: Operator, holder: Machine, key: string): P
 };
 
 export const startCometbft = async (
-  { dir, operator }: SetUpOptions,
+  { dir, operator, installation }: SetUpOptions,
   arrangement: Arrangement,
 ): Promise<SetUp> => {
   const binary = await cometbftBinary(() => undefined);
@@ -152,14 +153,20 @@ export const startCometbft = async (
       'onControlPlaneLoss: hold': 'onControlPlaneLoss: stop',
     }),
   });
+  const chain = { ...names, net, operator, home };
   return {
     ...names,
     ...createWitness(net),
     ...(arrangement === 'standby' && { terminal: toTerminalScript(net) }),
-    binds: [[binary, names.program]],
+    binds: [
+      [binary, names.program],
+      ...(arrangement === 'standby' ? [[getFakeClient(installation), cosmovisor] as const] : []),
+    ],
     sealFlags: `--key-file ${keyFile}`,
-    ownSteps:
-      arrangement === 'active-active' ? [] : listCometbftChanges({ ...names, net, operator, home }),
+    ownSteps: [
+      ...(arrangement === 'standby' ? [upgradeUnderCosmovisor(chain)] : []),
+      ...(arrangement === 'active-active' ? [] : listCometbftChanges(chain)),
+    ],
     writeFiles: () => {
       const file = parseDocument(guide.file('validators.yaml'));
       if (arrangement === 'one-node') file.deleteIn(['validators', 0, 'nodes', 1]);

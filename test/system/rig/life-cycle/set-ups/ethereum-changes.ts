@@ -16,6 +16,8 @@ import { secondsPerSlot, type startEthereumNetwork } from './ethereum-network.ts
 type Chain = Awaited<ReturnType<typeof startEthereumNetwork>> & { readonly operator: Operator };
 
 export const feeRecipients = ['a1', 'a2'].map((end) => `0x${end.padStart(40, '0')}`);
+/** Where birch's client has the fee recipients of single keys. */
+export const proposerFile = '/etc/proposers.json';
 const addedIndex = indices.length;
 /** The new term and the guard's restart come just before the client's restart. */
 const secondsBeforeStart = 30;
@@ -113,6 +115,7 @@ const changeFeeRecipient = async (
   await operator.follow(guide.step('Change the fee recipient'));
   for (const machine of machines) {
     await machine.type(`sed -i --follow-symlinks s/${old}/${next}/ "$(systemctl show -p FragmentPath --value ${unit})"
+      [ ! -e ${proposerFile} ] || sed -i s/${old}/${next}/ ${proposerFile}
       systemctl daemon-reload; systemctl restart ${unit}`);
   }
   await eventually(() => assert(recorders[holder.name].registered.has(next), 'no registration'));

@@ -3,11 +3,19 @@ import { decryptSecret } from '../../../../../chains/ethereum/keys/keystore.ts';
 import type { Guide } from '../../../../support/guide.ts';
 import { interopSecret } from '../../../ethereum/keys.ts';
 import { importWallet, indices } from '../../ethereum-files.ts';
+import { eventually } from '../eventually.ts';
 import type { Machine } from '../machine.ts';
 import type { Operator } from '../operator.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
 import type { TerminalScript } from '../terminal.ts';
 import { feeRecipients, listEthereumChanges } from './ethereum-changes.ts';
+import {
+  addFeeFlags,
+  checkRegistrations,
+  customer,
+  forgetRegistrations,
+  payCustomer,
+} from './ethereum-fees.ts';
 import { listDiskSteps, observeStandby, renewTerm } from './ethereum-moves.ts';
 import { startEthereumNetwork, unpackKeystores } from './ethereum-network.ts';
 
@@ -62,8 +70,11 @@ export const startEthereum = async (
 ): Promise<SetUp> => {
   const network = await startEthereumNetwork(dir, mode, mode === 'signer' ? 1 : 0);
   const { guide, shared, recorders, beaconUrls } = network;
-  const installUnit = (machine: Machine, heading: string): void =>
-    machine.write(unitFile, guide.file(unitFile, heading));
+  const hasCustomer = mode === 'signer';
+  const installUnit = (machine: Machine, heading: string): void => {
+    const unit = guide.file(unitFile, heading);
+    machine.write(unitFile, hasCustomer ? addFeeFlags(unit, machine) : unit);
+  };
   return {
     ...shared,
     program: '/usr/local/bin/validator',
@@ -80,18 +91,30 @@ export const startEthereum = async (
       if (machine.name === 'amber') {
         installUnit(machine, mode === 'signer' ? headings.plain : headings.keymanager);
         await machine.type(`${importWallet}\nsystemctl enable --now ${shared.unit}`);
+        if (hasCustomer) await payCustomer(machine);
         return;
       }
       installUnit(machine, headings[mode]);
+      if (hasCustomer) await payCustomer(machine);
       await operator.follow(guide.step(headings.signer), machine);
       if (mode === 'keymanager') await operator.follow(guide.step(headings.keymanager), machine);
     },
-    beforeHandOver: async (amber) => installUnit(amber, headings[mode]),
+    beforeHandOver: async (amber) => {
+      if (hasCustomer) {
+        await eventually(() => assert(recorders.amber.registered.has(customer)));
+        forgetRegistrations(recorders);
+      }
+      installUnit(amber, headings[mode]);
+    },
     goBack: async (holder, recovered) => {
       assert.deepEqual(
-        [...recorders.birch.registered],
-        feeRecipients.slice(0, mode === 'signer' ? 2 : 1),
+        recorders.birch.registered,
+        new Set(hasCustomer ? [...feeRecipients, customer] : feeRecipients.slice(0, 1)),
       );
+      if (hasCustomer) {
+        for (const name of ['amber', 'birch'] as const) await checkRegistrations(recorders[name]);
+        forgetRegistrations(recorders);
+      }
       const hasGraffiti = recorders.birch.published.some(
         ({ kind, data }) => kind === 'block' && Buffer.from(data, 'base64').includes(graffiti),
       );
@@ -103,6 +126,7 @@ export const startEthereum = async (
       installUnit(holder, headings.plain);
       await operator.follow(guide.step(headings.wayBack, 1), holder);
       await operator.follow(guide.step(headings.wayBack, 2), holder);
+      if (hasCustomer) await checkRegistrations(recorders[holder.name]);
     },
   };
 };
