@@ -207,6 +207,16 @@ const toSymbol = ({ done, missed, chainWide }: DutyResult): string => {
   return done > 0 ? dutySymbols.partial : dutySymbols.missed;
 };
 
+/** A streak of missed proposals replaces what a chain's monitor says about the last one. */
+const applyStreak = (record: HealthRecord, conditions: Conditions, nowMs: number): HealthRecord => {
+  const streak = describeStreak(record.proposals, nowMs);
+  const hadStreak = record.conditions.some(({ isVoting }) => isVoting);
+  const { MissedProposal: ofMonitor = hadStreak ? null : undefined } = conditions;
+  const MissedProposal = streak ?? ofMonitor;
+  const all = MissedProposal === undefined ? conditions : { ...conditions, MissedProposal };
+  return applyConditions(record, all, nowMs);
+};
+
 /** Counts each duty once, whichever vantage reports it first. */
 export const applyDuties = (
   record: HealthRecord,
@@ -235,8 +245,9 @@ export const applyDuties = (
     duties,
     recent: recent.slice(-maxRecentDuties),
     ...(proposals && { proposals }),
+    ...(hasSigned && { signedMs: nowMs }),
   };
-  return hasSigned ? { ...counted, signedMs: nowMs } : counted;
+  return proposals === record.proposals ? counted : applyStreak(counted, {}, nowMs);
 };
 
 export const healthIntervalMs = 60_000;
@@ -249,16 +260,6 @@ export const isReadingOutdated = (readAtMs: number | null, nowMs: number): boole
 export const getNextReadingMs = (nowMs: number, intervalMs = healthIntervalMs): number => {
   const stepMs = Math.max(1_000, intervalMs);
   return (Math.floor(nowMs / stepMs) + 1) * stepMs;
-};
-
-/** A streak of missed proposals replaces what a chain's monitor says about the last one. */
-const applyStreak = (record: HealthRecord, conditions: Conditions, nowMs: number): HealthRecord => {
-  const streak = describeStreak(record.proposals, nowMs);
-  const hadStreak = record.conditions.some(({ isVoting }) => isVoting);
-  const { MissedProposal: ofMonitor = hadStreak ? null : undefined } = conditions;
-  const MissedProposal = streak ?? ofMonitor;
-  const all = MissedProposal === undefined ? conditions : { ...conditions, MissedProposal };
-  return applyConditions(record, all, nowMs);
 };
 
 export const applyReading = (

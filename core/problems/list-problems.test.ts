@@ -23,6 +23,8 @@ import {
 import { wording } from '../../test/support/message-matchers.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { appendProtocols } from '../guard/builds.ts';
+import type { GuardFacts } from '../guard/facts.ts';
+import { summarizeRecipients } from '../guard/fee-recipients.ts';
 import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Problem } from './problem.ts';
@@ -318,5 +320,29 @@ describe('a stalled validator', () => {
     ],
   ])('that %s has the right level', (_, change, level) => {
     expect(stall(change)?.level).toBe(level);
+  });
+});
+
+describe("the guards' facts", () => {
+  const paying = (digit: string): GuardFacts => ({
+    feeRecipients: { summary: summarizeRecipients(new Map([['0xa1', `0x${digit.repeat(40)}`]])) },
+  });
+  const noKms: GuardFacts = { kmsRoute: { state: 'failed', cause: 'Timed out.' } };
+
+  test.each<[string, GuardFacts, GuardFacts, string[]]>([
+    ['of an earlier release', {}, {}, []],
+    ['that are still awaited', {}, { dutyRequests: 'awaited', kmsRoute: { state: 'awaited' } }, []],
+    ['without a due duty', {}, { dutyRequests: 'none-due' }, []],
+    ['of the same recipients', paying('a'), paying('a'), []],
+    ['of unknown recipients', paying('a'), { feeRecipients: { doubt: 'No API.' } }, []],
+    ['of other recipients', paying('a'), paying('b'), ['FeeRecipientsDiffer']],
+    ['of a standby that does not ask', {}, { dutyRequests: 'missing' }, ['StandbyNotReady']],
+    ['of a standby without KMS', {}, noKms, ['StandbyNotReady']],
+    ['of a holder without KMS', noKms, {}, ['SignerAtRisk']],
+    ['of a refused registration', { refusedRegistration: 'unlisted' }, {}, ['RegistrationRefused']],
+  ])('%s', (_, ofHolder, ofStandby, expected) => {
+    const guardFacts = { [amber]: ofHolder, [birch]: ofStandby };
+    const { remarks } = buildValidatorStatus(makeSnapshot({ guardFacts }));
+    expect(remarks.map(({ code }) => code)).toEqual(expected);
   });
 });

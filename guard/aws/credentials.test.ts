@@ -7,8 +7,9 @@ import { durationMs } from '../../core/safety/time.ts';
 import { findRenewalSecond } from '../../test/support/ssm-agent.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { startMetadataService } from '../../test/support/aws/metadata-service.ts';
 import type { GuardConfig } from '../config/config.ts';
-import { createRenewingProvider, fetchCredentials } from './credentials.ts';
+import { createRenewingProvider, fetchCredentials, ignoreRootAwsSettings } from './credentials.ts';
 
 const createHarness = () => {
   const clock = new VirtualClock();
@@ -116,3 +117,36 @@ test('a hybrid node reads the file that its agent has replaced', async () => {
     expect(await fetchCredentials(config, 'us-east-1')).toMatchObject({ accessKeyId: key });
   }
 });
+
+test.each([
+  ['i-0a0a0000000000001', 'of-the-instance', undefined],
+  ['mi-0b0b0000000000002', 'of-root', 'http://snapshots.invalid'],
+])(
+  "beside root's settings for other tools, %s uses the key %s",
+  async (node, accessKeyId, endpoint) => {
+    const metadata = await startMetadataService(() => ({
+      role: 'node',
+      accessKeyId: 'of-the-instance',
+    }));
+    onTestFinished(() => {
+      metadata.close();
+      vi.unstubAllEnvs();
+    });
+    const file = join(tempDirForTest('root-'), 'credentials');
+    writeFileSync(file, '[default]\naws_access_key_id=of-root\naws_secret_access_key=s\n');
+    vi.stubEnv('AWS_EC2_METADATA_SERVICE_ENDPOINT', metadata.url)
+      .stubEnv('AWS_EC2_METADATA_DISABLED', undefined)
+      .stubEnv('AWS_SHARED_CREDENTIALS_FILE', file)
+      .stubEnv('AWS_CONFIG_FILE', '/dev/null')
+      .stubEnv('AWS_PROFILE', 'default')
+      .stubEnv('AWS_ENDPOINT_URL', 'http://snapshots.invalid')
+      .stubEnv('AWS_ENDPOINT_URL_KMS', 'http://kms.invalid');
+    const config = { node } as GuardConfig;
+    ignoreRootAwsSettings(config, process.env);
+    expect(await fetchCredentials(config, 'us-east-1')).toMatchObject({ accessKeyId });
+    expect([process.env['AWS_ENDPOINT_URL'], process.env['AWS_ENDPOINT_URL_KMS']]).toEqual([
+      endpoint,
+      'http://kms.invalid',
+    ]);
+  },
+);

@@ -265,3 +265,35 @@ describe('opening', () => {
     });
   });
 });
+
+describe('the route to KMS', () => {
+  const deny = (cause: string) =>
+    new Refusal('AccessDeniedException', { message: `Not authorized, because no ${cause}` });
+  const check = (answer: FakeResponse) => {
+    const { keys, sent } = keysWith(() => answer);
+    return { sent, result: keys.checkRoute({ validator: v, node: birch }) };
+  };
+
+  test('is proven by a refusal of a request that could not return a key', async () => {
+    const { sent, result } = check(deny('resource-based policy allows it'));
+    expect(await result).toBe(null);
+    expect(sent).toMatchObject([{ input: { DryRun: true, EncryptionContext: { term: '0' } } }]);
+    expect(sent[0]?.input).not.toHaveProperty('CiphertextBlob');
+  });
+
+  test.each([
+    [deny('VPC endpoint policy allows it'), 'VPC endpoint'],
+    [deny('service control policy allows it'), 'service control'],
+    [new Refusal('NotFoundException'), 'keyId'],
+  ])('is not proven by %j, which a grant would not overcome', async (answer, cause) => {
+    expect(await check(answer).result).toContain(cause);
+  });
+
+  test.each<[string, FakeResponse]>([
+    ['a lost request', lost],
+    ["a proxy's error", new Refusal('Forbidden')],
+    ["a proxy's page", '<html>Blocked</html>'],
+  ])('is not proven by %s', async (_, answer) => {
+    await expect(check(answer).result).rejects.toThrow();
+  });
+});

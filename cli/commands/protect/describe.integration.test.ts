@@ -284,7 +284,7 @@ describe.each([
   test('the holder of an identity that was swapped in, and what its script launches', async () => {
     const [staked, ...spares] = [1, 2, 3].map((fill) => makeKeyFromSeed(Buffer.alloc(32, fill)));
     const toNode = async (base: FakeNode, spare = hubKey, runsAs = spare): Promise<FakeNode> => {
-      const reply = { jsonrpc: '2.0', id: 1, result: { identity: toAddress(runsAs) } };
+      const reply = { jsonrpc: '2.0', id: 'baton', result: { identity: toAddress(runsAs) } };
       const server = createServer((_, response) => response.end(JSON.stringify(reply)));
       await once(server.listen(0, '127.0.0.1'), 'listening');
       onTestFinished(() => void server.close());

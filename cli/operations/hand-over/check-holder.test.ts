@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import type { NodeId } from '../../../core/safety/ids.ts';
+import type { NodeReport } from '../../../core/safety/report.ts';
 import { birch, makeConfig, makeReport } from '../../../test/support/core.ts';
+import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import type { Context } from '../context.ts';
 import { checkHolder } from './check-holder.ts';
 
@@ -13,4 +16,16 @@ test.each([
     makeReport({ distress: node === birch ? distress : 'NotHandedOver: it runs' });
   const context = { records: { readReport } } as unknown as Context;
   expect(await checkHolder(context, config)).toMatchObject({ state });
+});
+
+test("a standby whose client runs with the key fails the check, whatever the holder's files show", async () => {
+  const records = {
+    readReport: async (_: string, node: NodeId) => makeReport({ node }),
+    readFacts: async ({ node }: NodeReport) => (node === birch ? { ownSigner: 'its RPC' } : {}),
+  };
+  const context = { records, clock: new VirtualClock() } as unknown as Context;
+  expect(await checkHolder(context, makeConfig())).toMatchObject({
+    state: 'fail',
+    next: expect.stringContaining('birch') as string,
+  });
 });

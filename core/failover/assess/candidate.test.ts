@@ -13,6 +13,7 @@ import {
 import { wording } from '../../../test/support/message-matchers.ts';
 import { daisy, makeSubject, type Nodes } from '../../../test/support/placement.ts';
 import { appendProtocols } from '../../guard/builds.ts';
+import { summarizeRecipients } from '../../guard/fee-recipients.ts';
 import { digestSettings } from '../../guard/settings-digest.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
@@ -36,6 +37,11 @@ const relinquished = { term: t(1), watermark: null };
 const frozen = { open: [], last: 1, sentence: 'Frozen.' };
 const switchover = { ...byHand, kind: 'switchover' } as const;
 const onlyDraining = { drains: { [cedar]: 'draining' }, silent: [amber, birch] } as const;
+const preferringBirch = { nodes: { amber: {}, birch: { priority: 1 }, cedar: {} } };
+const idle = { dutyRequests: 'missing' } as const;
+const paying = (digit: string) => ({
+  feeRecipients: { summary: summarizeRecipients(new Map([['0xa1', `0x${digit.repeat(40)}`]])) },
+});
 const site = (name: string) => ({ labels: { site: name } });
 
 test.each<[string, Change, NodeId | null]>([
@@ -124,6 +130,40 @@ test.each<[string, Change, NodeId | null]>([
       request: { ...byWatch, onward: { first: birch, tried: [amber] } },
     },
     daisy,
+  ],
+  [
+    'a standby that was seen to work before a preferred one that was not',
+    { ...preferringBirch, guardFacts: { [birch]: idle } },
+    cedar,
+  ],
+  [
+    'a standby that was seen not to work, rather than none in an outage',
+    { guardFacts: { [birch]: idle }, silent: [cedar] },
+    birch,
+  ],
+  [
+    'no such standby while the holder signs',
+    { guardFacts: { [birch]: idle }, silent: [cedar], request: byHand, verdict: 'healthy' },
+    null,
+  ],
+  [
+    'a standby whose facts cannot be read, in an outage',
+    { guardFacts: { [birch]: null }, silent: [cedar] },
+    birch,
+  ],
+  [
+    'for a switchover, a standby that pays the same address',
+    {
+      ...preferringBirch,
+      guardFacts: { [amber]: paying('a'), [birch]: paying('b'), [cedar]: paying('a') },
+      request: switchover,
+    },
+    cedar,
+  ],
+  [
+    'in an outage, also one that pays another',
+    { guardFacts: { [amber]: paying('a'), [birch]: paying('b') }, silent: [cedar] },
+    birch,
   ],
 ])('chooses %s', (_, change, expected) => {
   expect(choose(change).candidate).toBe(expected);

@@ -5,6 +5,7 @@ import { hashJson } from '../../../core/canonical.ts';
 import type { MonitoredConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import type { ConditionType } from '../../../core/config/health.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
+import type { DutyResult } from '../../../core/health/reading.ts';
 import { applyConditions, emptyHealthRecord } from '../../../core/health/record.ts';
 import { hashChain } from '../../../core/health/stored.ts';
 import { durationMs, epochMs } from '../../../core/safety/time.ts';
@@ -535,4 +536,58 @@ describe('on a simulated mainnet', () => {
       expect(Math.max(...sizes)).toBeLessThan(1_024 - 70);
     },
   );
+});
+
+describe('a validator that misses proposals', () => {
+  /** @param turns one for each minute: `+` proposes, `x` only votes, and `-` does neither. */
+  const watchTurns = async (turns: string, movedAtMinute?: number) => {
+    const stack = new WatchedStack();
+    await stack.add(hub);
+    const { probe } = stack.chains;
+    let duties: DutyResult[] = [];
+    stack.chains = {
+      ...stack.chains,
+      probe: async (...args) => {
+        const reading = await probe(...args);
+        return { ...reading, result: { ...reading.result, duties } };
+      },
+    };
+    for (const [minute, turn] of [...turns].entries()) {
+      const toDuty = (kind: DutyResult['kind'], isDone: boolean): DutyResult => ({
+        kind,
+        at: minute + 1,
+        done: Number(isDone),
+        missed: Number(!isDone),
+      });
+      duties = [toDuty('vote', turn !== '-'), toDuty('proposal', turn === '+')];
+      if (minute === movedAtMinute) {
+        await stack.records.addHistory(hub.id, { execution: 'one', atMs: stack.clock.epochMs() });
+      }
+      await stack.run(1);
+    }
+    await stack.run(2);
+    await stack.finish();
+    return stack.notices.filter((notice) => JSON.stringify(notice).includes('proposal'));
+  };
+
+  test.each([
+    ['+xx+xx', 0],
+    ['+---xx', 0],
+    ['+xxx', 1],
+    ['xxxxxx', 1],
+  ])('in the turns %s gets %i alerts', async (turns, count) => {
+    expect(await watchTurns(turns)).toHaveLength(count);
+  });
+
+  test('is reported as well again after it has proposed', async () => {
+    expect(await watchTurns('xxxxx+')).toMatchObject([{ severity: 'warning' }, { over: true }]);
+  });
+
+  test.each([
+    ['++xxx', true],
+    ['+++xxx', false],
+  ])('in the turns %s, with a move before the third, has it named: %s', async (turns, isNamed) => {
+    const [alert] = await watchTurns(turns, 2);
+    expect(JSON.stringify(alert).includes('moved to amber')).toBe(isNamed);
+  });
 });

@@ -135,7 +135,7 @@ export class World {
   readonly ssm: SimSsm;
   readonly ec2: SimEc2;
   readonly kms: LocalKms;
-  /** What a node's role may write beside its report. Set it before any node boots. */
+  /** What a node's role may write beside its report and facts. Set it before any node boots. */
   furtherNodeItems: readonly string[] = [];
   readonly iam = new SimIam();
   readonly stoppedSchedules = new Set<'Watch' | 'FenceTest' | 'Rehearsal'>();
@@ -371,6 +371,7 @@ export class World {
         .flatMap((node) => [
           itemKeys.node(id, node.id),
           itemKeys.rest(id, node.id),
+          itemKeys.facts(id, node.id),
           ...this.furtherNodeItems.map((name) => `${itemKeys.node(id, node.id)}#${name}`),
           ...(config.custody === 'gate' ? [itemKeys.arbiter(id)] : []),
         ]),

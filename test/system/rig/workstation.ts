@@ -17,7 +17,7 @@ import type { SignIn } from '../../integration/accounts/profiles.ts';
 import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
 import { root } from '../../repo/docs/extract-commands.ts';
 import { RigMachine } from './machine.ts';
-import { startMetadataService } from './metadata-service.ts';
+import { startMetadataService } from '../../support/aws/metadata-service.ts';
 import { removeGroup } from './node.ts';
 import { rootfs } from './rootfs.ts';
 import { SshClient } from './ssh.ts';

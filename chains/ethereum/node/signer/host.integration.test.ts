@@ -4,6 +4,7 @@ import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { collectFailures } from '../../../../adapters/os/failure-log.ts';
 import { formatDistress, maxDistressLength } from '../../../../core/guard/distress.ts';
+import type { GuardFacts } from '../../../../core/guard/facts.ts';
 import { freePort } from '../../../../local/loopback.ts';
 import { parseOwners } from '../../../../adapters/os/socket-owner.ts';
 import { makeBeaconState, serveBeacon } from '../../../../test/support/chains/beacon.ts';
@@ -80,7 +81,9 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
       signerPort,
       ...more,
     });
+    const facts: GuardFacts = {};
     const options = {
+      publishFacts: (found: GuardFacts) => Object.assign(facts, found),
       config: { validator: v, node: amber, chain, paths: { stateDir: folder } },
       state: new StateFile(join(folder, 'watermark.json')),
       clock: patientClock,
@@ -109,6 +112,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
       sign,
       url,
       driver,
+      facts,
       distress: async (isHolder = true) =>
         formatDistress((await driver.health(isHolder, stop.signal)).distress),
     };
@@ -208,6 +212,17 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
       await sign(registration(ours.toLowerCase())),
       await sign(registration(`0x${'cd'.repeat(20)}`)),
     ]).toEqual([200, 412]);
+  });
+
+  test('a refused registration is published until one is signed, and the node stays ready', async () => {
+    const { sign, distress, facts } = await opened({ feeRecipients: [ours] });
+    await sign(registration(`0x${'cd'.repeat(20)}`));
+    expect([await distress(), facts.refusedRegistration]).toEqual([
+      null,
+      expect.stringContaining('0xcdcd'),
+    ]);
+    await sign(registration(ours));
+    expect([await distress(), facts.refusedRegistration]).toEqual([null, undefined]);
   });
 
   test('a registration is signed for the beacon node’s network, unless one is configured', async () => {

@@ -148,7 +148,7 @@ export class Deployment {
           ),
       },
     });
-    if (plan.hasOldFiles) this.world.furtherNodeItems = ['client', 'facts', 'keys', 'duty'];
+    if (plan.hasOldFiles) this.world.furtherNodeItems = ['client', 'keys', 'duty'];
     this.machines = this.world.nodes.slice(0, this.hasBaton ? 2 : 1) as ClientMachine[];
     this.hosting = new Hosting(this.world, hosting);
     this.world.operators.attester = createAttester(this, plan.attester);

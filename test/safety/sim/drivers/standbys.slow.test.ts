@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { failover } from '../../../../cli/operations/move/failover.ts';
-import { dayMs } from '../../../../core/safety/time.ts';
 import { validator } from '../enrolment.ts';
 import { listAttempts } from '../on-call.ts';
 import { robin } from '../operators.ts';
@@ -33,7 +32,10 @@ interface Scene {
 
 const run = (name: DriverName, use: (scene: Scene) => Promise<void>): Promise<void> =>
   withDeployment(
-    planEvent(models[name], firstStart, { seed: 1, setup: 'auto' }),
+    planEvent(models[name], firstStart, {
+      seed: 1,
+      setup: models[name].allowsAuto ? 'auto' : 'approve',
+    }),
     async (deployment) => {
       const { world, network } = deployment;
       const { environment } = new ChangingOperator(deployment);
@@ -120,13 +122,6 @@ describe.each(unfit)('a standby $title', ({ drivers, cause, begin, repair }) => 
     }),
   );
 });
-
-test('a route to KMS that closes later is found within a day', () =>
-  run('lightning', async ({ standby, wait, readFacts }) => {
-    standby.isKmsBlocked = true;
-    await wait(dayMs);
-    expect(readFacts()).toMatchObject({ M: { kmsRoute: { M: { state: { S: 'failed' } } } } });
-  }));
 
 describe.each(signers)('%s', (name) => {
   test('a switchover right after a restart of the standby waits for its first request', () =>
