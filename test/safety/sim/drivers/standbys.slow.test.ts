@@ -160,10 +160,15 @@ describe.each(signers)('%s', (name) => {
   );
 });
 
+const deactivate = ({ network, world }: Deployment): void => {
+  network.deactivateKeys?.();
+  world.checker.onInactive();
+};
+
 test.each<[string, DriverName, (deployment: Deployment) => void]>([
   ['a halted chain', 'cometbft', ({ network }) => network.setChainId?.(null)],
-  ['a jailed validator', 'cometbft', ({ network }) => network.deactivateKeys?.()],
-  ['pending keys', 'ethereum-signer', ({ network }) => network.deactivateKeys?.()],
+  ['a jailed validator', 'cometbft', deactivate],
+  ['pending keys', 'ethereum-signer', deactivate],
 ])(
   'no duty is due with %s, so no standby is blamed, and an operator can fail over',
   (_, name, begin) =>
