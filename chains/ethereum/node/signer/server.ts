@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { logFailure } from '../../../../adapters/os/failure-log.ts';
+import { BulkQueue } from './bulk-queue.ts';
 import type { BlsOutcome } from './signer.ts';
 
 /** Serves the signer over HTTP with the Web3Signer API, on loopback only. */
@@ -10,6 +11,10 @@ import type { BlsOutcome } from './signer.ts';
 const maxBodyBytes = 8_000_000;
 const headersTimeoutMs = 5_000;
 const requestTimeoutMs = 10_000;
+/** Longer than an epoch, because a new connection must first be traced to its user. */
+const keepAliveMs = 420_000;
+/** A client may open one connection for each key at once. A dropped one is retried after a second. */
+const backlog = 4_096;
 
 const readBody = async (request: IncomingMessage): Promise<unknown> => {
   const chunks: Buffer[] = [];
@@ -40,7 +45,7 @@ export interface SignerService {
 }
 
 const handleRequest = async (
-  signer: SignerService,
+  { signer, bulk }: { readonly signer: SignerService; readonly bulk: BulkQueue },
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> => {
@@ -66,7 +71,7 @@ const handleRequest = async (
     reply(response, 404, { message: 'no such path' });
     return;
   }
-  if (!(await signer.admits(request.socket))) {
+  if (!(await bulk.pauseFor(signer.admits(request.socket)))) {
     reply(response, 403, {
       message: 'only the user of the validator client may request signatures (chain.clientUid)',
     });
@@ -85,6 +90,7 @@ const handleRequest = async (
     reply(response, 400, { message });
     return;
   }
+  await bulk.wait(body);
   const outcome = await signer.sign(key, body);
   if (outcome.ok) reply(response, 200, { signature: outcome.signature });
   else reply(response, outcome.status, { message: outcome.reason });
@@ -99,16 +105,21 @@ export const serveSigner = async (options: {
   port: number;
   signal: AbortSignal;
 }): Promise<{ port: number; ended: Promise<void> }> => {
+  const bulk = new BulkQueue();
   const server: Server = createServer(
-    { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs },
+    {
+      headersTimeout: headersTimeoutMs,
+      requestTimeout: requestTimeoutMs,
+      keepAliveTimeout: keepAliveMs,
+    },
     (request, response) => {
-      handleRequest(options.signer, request, response).catch((error: unknown) => {
+      handleRequest({ signer: options.signer, bulk }, request, response).catch((error: unknown) => {
         logFailure('Handling a signing request', error);
         response.destroy();
       });
     },
   );
-  server.listen(options.port, '127.0.0.1');
+  server.listen(options.port, '127.0.0.1', backlog);
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const ended = once(server, 'close').then(() => undefined);
