@@ -35,7 +35,7 @@ import { durationMs } from '../core/safety/time.ts';
 
 /** A large local cloud runs dozens of guards on one computer. No real node takes this pace. */
 const slowPace = {
-  deadlineTickMs: durationMs(1_000),
+  suspendCheckMs: durationMs(1_000),
   getHealthPauseMs: (reportIntervalMs: number) => durationMs(Math.min(reportIntervalMs, 15_000)),
 };
 const isSlowDrill = (config: GuardConfig): boolean =>

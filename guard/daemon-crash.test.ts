@@ -68,7 +68,7 @@ const withHolder = async (
       config: { onControlPlaneLoss },
       lease: makeLease({ watermark: { kind: 'slot', slot: 7 } }),
       unit: { audit: async () => null, confirmStop: async () => undefined },
-      deadlineTickMs: 1_000,
+      suspendCheckMs: 1_000,
       createDriver: (clock) =>
         new SystemdDriver({
           config: { ...makeGuardConfig(), chain, paths: { keyDir: daemon.keyDir, stateDir } },

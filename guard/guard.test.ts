@@ -98,7 +98,7 @@ describe('opening', () => {
     });
   });
   test('a declaration that is stored only after the deadline opens nothing, and the next read tries again', async () => {
-    await withGuard({ deadlineTickMs: 600_000 }, async (harness) => {
+    await withGuard({ suspendCheckMs: 600_000 }, async (harness) => {
       harness.writeMs = 13_000;
       await harness.during(100);
       harness.readMs = 13_500;

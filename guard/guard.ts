@@ -38,7 +38,10 @@ import { isAcknowledged, type ReportFields } from './reporting/reporter.ts';
  * to do about it.
  */
 
-const defaultDeadlineTickMs = durationMs(25);
+/** The watchdog expects the deadline's loop within twice this time. */
+const maxDeadlineSleepMs = 1_000;
+/** No timer counts a suspend, after which a client with the key signs until its guard notices. */
+const defaultSuspendCheckMs = durationMs(25);
 /** An activation may wait this long for the chain, before it gives up and is tried again. */
 const maxActionMs = 60_000;
 
@@ -59,6 +62,8 @@ export class Guard {
   #lastReason = '';
   #readFailed = false;
   #isReportingInBackground = false;
+  /** The end of the deadline loop's sleep, and how to end it earlier. */
+  #alarm = { atMs: 0, wake: new AbortController() };
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -260,6 +265,7 @@ export class Guard {
 
   async #readLastReport(signal: AbortSignal): Promise<void> {
     this.#inheritTerms(await this.#options.reporter.start(signal));
+    this.#resetAlarm();
   }
 
   /** The terms that an earlier guard on this node saw and relinquished bind this one too. */
@@ -351,12 +357,35 @@ export class Guard {
   }
 
   async #deadlineLoop(signal: AbortSignal): Promise<void> {
-    const { clock, deadlineTickMs = defaultDeadlineTickMs } = this.#options;
+    const { clock } = this.#options;
+    const onAbort = (): void => this.#alarm.wake.abort();
+    signal.addEventListener('abort', onAbort, { once: true });
     while (!signal.aborted) {
       this.#enforceDeadline(signal);
       if (!this.#isActionStuck()) this.#options.onCycle?.('gate');
-      await clock.sleep(deadlineTickMs, signal).catch(() => undefined);
+      const sleepMs = durationMs(this.#getDeadlineSleepMs());
+      const wake = new AbortController();
+      this.#alarm = { atMs: clock.monotonicMs() + sleepMs, wake };
+      await clock.sleep(sleepMs, wake.signal).catch(() => undefined);
     }
+  }
+
+  /** The time until the right to sign may lapse, unless a read or a report extends it. */
+  #getDeadlineSleepMs(): number {
+    const { clock, reporter, unit, suspendCheckMs = defaultSuspendCheckMs } = this.#options;
+    const { term, deadlineMs } = this.#hold;
+    if (term === null) return maxDeadlineSleepMs;
+    if (!this.#maySignNow()) return 1;
+    if (reporter.keepsAdopted || reporter.isUnarmed) return maxDeadlineSleepMs;
+    const lapseMs = Math.min(deadlineMs ?? 0, reporter.provenUntilMs ?? Infinity);
+    const leftMs = Math.max(1, Math.ceil(lapseMs - clock.monotonicMs()));
+    return Math.min(leftMs, unit ? suspendCheckMs : maxDeadlineSleepMs);
+  }
+
+  /** A new term or the reply to a report may bring the lapse nearer. */
+  #resetAlarm(): void {
+    const dueMs = this.#options.clock.monotonicMs() + this.#getDeadlineSleepMs();
+    if (dueMs + 1 < this.#alarm.atMs) this.#alarm.wake.abort();
   }
 
   /** An action that hangs blocks all later ones, including a demotion. */
@@ -395,6 +424,7 @@ export class Guard {
       this.#termToRelinquish = step.relinquish;
     }
     this.#reconciler.reconcile(signal);
+    this.#resetAlarm();
   }
 
   async #perform(action: TermAction, signal: AbortSignal): Promise<void> {
@@ -463,10 +493,12 @@ export class Guard {
     const { reporter } = this.#options;
     const ceiling = this.#driver.declare?.(reporter.lease?.releasedTerm);
     const signing = this.#gate.phase === 'open' && this.#maySignNow();
-    await reporter.write(
-      { ...changes, ...ceiling?.reportFields, floor: this.#hold.highestTermSeen, signing },
-      signal,
-    );
+    const floor = this.#hold.highestTermSeen;
+    try {
+      await reporter.write({ ...changes, ...ceiling?.reportFields, floor, signing }, signal);
+    } finally {
+      this.#resetAlarm();
+    }
     ceiling?.acknowledged();
     this.#inheritTerms(reporter.lastReport);
   }

@@ -56,8 +56,8 @@ export interface GuardOptions {
   readonly succession?: Succession | undefined;
   /** Called once the client is demoted or adopted, so that nothing signs without this guard. */
   readonly onReady?: () => void;
-  /** How often the deadline is enforced. The gate also checks it before each signature. */
-  readonly deadlineTickMs?: DurationMs;
+  /** How often a guard with a deadline looks for a suspend, if its client has the key. */
+  readonly suspendCheckMs?: DurationMs;
   /** The pause between two checks of the client's health. */
   readonly getHealthPauseMs?: (reportIntervalMs: DurationMs) => DurationMs;
 }

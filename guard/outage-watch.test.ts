@@ -41,7 +41,7 @@ describe.each(['hold', 'ask'])('under policy %s', (onControlPlaneLoss) => {
     let status = running;
     const options = {
       config: { onControlPlaneLoss },
-      deadlineTickMs: 1_000,
+      suspendCheckMs: 1_000,
       client: { supervise: () => undefined, readStatus: async () => status },
       peers: onControlPlaneLoss === 'ask' ? createPeers(() => clock) : undefined,
     };

@@ -20,8 +20,11 @@ import type { GuardOptions, RunStatus } from './options.ts';
 
 /** Shorter than the second for which a CometBFT node is down before systemd restarts it. */
 const pollMs = durationMs(500);
-/** Each sample starts a process, so there are fewer while the client runs and AWS responds. */
-const quietPollMs = 5_000;
+/**
+ * Each sample starts a process, so there are fewer while the client runs and AWS responds. A restart
+ * between two of them counts as down since the first, so they must be less than `maxDownMs` apart.
+ */
+const quietPollMs = 12_000;
 
 const explanations: Readonly<Record<GiveUpReason, string>> = {
   StayedDown: `has been down for at least ${maxDownMs / 1_000} s`,

@@ -9,7 +9,7 @@ import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard/
 const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && maySign();
 const hold = { onControlPlaneLoss: 'hold' };
 const unit = { audit: async () => null, confirmStop: async () => undefined };
-const deadlineTickMs = 1_000;
+const suspendCheckMs = 1_000;
 const successor = 'c'.repeat(32);
 
 const measureUntil = async (harness: GuardHarness, isOver: () => boolean): Promise<number> => {
@@ -22,7 +22,7 @@ describe('under policy stop', () => {
   test.each([40_100, 42_900, 44_900])(
     'an outage that begins at %i ms closes the gate after 7 to 12 s',
     async (startMs) => {
-      await withGuard({ deadlineTickMs }, async (harness) => {
+      await withGuard({ suspendCheckMs }, async (harness) => {
         await harness.during(startMs);
         harness.reachable = false;
         const signedMs = await measureUntil(harness, () => !signs(harness));
@@ -34,7 +34,7 @@ describe('under policy stop', () => {
   test.each([60_000, 61_300])(
     'the holder signs within one poll after an outage of %i ms',
     async (lengthMs) => {
-      await withGuard({ deadlineTickMs }, async (harness) => {
+      await withGuard({ suspendCheckMs }, async (harness) => {
         await harness.during(40_000);
         harness.reachable = false;
         await harness.during(lengthMs);
@@ -47,7 +47,7 @@ describe('under policy stop', () => {
 
 test('a change from stop to hold keeps the holder signing, and takes effect with the next term', async () => {
   const stored = makeReport({ writer: 'b'.repeat(32), sequence: 7, after: 6, armed: true });
-  await withGuard({ config: hold, stored, unit, deadlineTickMs }, async (harness) => {
+  await withGuard({ config: hold, stored, unit, suspendCheckMs }, async (harness) => {
     const signsThroughOutage = async (): Promise<boolean> => {
       await harness.during(4_000);
       expect(signs(harness)).toBe(true);
@@ -73,7 +73,7 @@ describe('a validator that restarts during an outage', () => {
   };
 
   test('gets its key back under policy hold, even if the first attempts fail', async () => {
-    await withGuard({ config: hold, unit, deadlineTickMs }, async (harness) => {
+    await withGuard({ config: hold, unit, suspendCheckMs }, async (harness) => {
       const activate = harness.driver.activate.bind(harness.driver);
       const keys = new Set<string>();
       harness.driver.activate = (activation) => {
@@ -90,7 +90,7 @@ describe('a validator that restarts during an outage', () => {
     });
   });
   test('gets no key once the guard has read a newer term', async () => {
-    await withGuard({ config: hold, unit, deadlineTickMs }, async (harness) => {
+    await withGuard({ config: hold, unit, suspendCheckMs }, async (harness) => {
       await harness.during(5_000);
       const held = harness.lease;
       harness.lease = fencing();
@@ -103,7 +103,7 @@ describe('a validator that restarts during an outage', () => {
     });
   });
   test('gets no key under policy stop', async () => {
-    await withGuard({ unit, deadlineTickMs }, async (harness) => {
+    await withGuard({ unit, suspendCheckMs }, async (harness) => {
       await restartDuringOutage(harness);
       await harness.during(10_000);
       expect(harness.driver.activations).toHaveLength(1);
@@ -179,7 +179,7 @@ describe('a guard that must wait', () => {
   const afterCrash = (armed: boolean) => {
     const stored = makeReport({ writer: 'b'.repeat(32), sequence: 7, after: 6, armed });
     const memory = new TestMemory(stored, { place: 'another boot' });
-    return { stored, memory, config: armed ? {} : hold, deadlineTickMs };
+    return { stored, memory, config: armed ? {} : hold, suspendCheckMs };
   };
 
   test('shows every second that it is alive, and for how much longer it waits', async () => {

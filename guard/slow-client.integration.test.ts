@@ -95,7 +95,7 @@ describe.each(['loses-key', 'resumes', 'forgets'] as const)('on a restart it %s'
       };
       return new SlowDriver(deps, client, onRestart);
     };
-    return withGuard({ createDriver, deadlineTickMs: 1_000 }, async (harness) => {
+    return withGuard({ createDriver, suspendCheckMs: 1_000 }, async (harness) => {
       await harness.during(afterMs);
       client.removals = 0;
       await act(harness, client);

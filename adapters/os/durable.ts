@@ -1,6 +1,7 @@
 import {
   closeSync,
   fdatasyncSync,
+  fsync,
   fsyncSync,
   ftruncateSync,
   linkSync,
@@ -11,6 +12,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { promisify } from 'node:util';
 import { keepAsSpare, takeSpare } from './disk-reserve.ts';
 import { syncAfter, writeWhole, type Content, type DurableDisk, type SyncingDisk } from './disk.ts';
 import type { Recycler } from './recycler.ts';
@@ -85,4 +87,24 @@ export const replaceDurably = (replacement: Replacement, disk: DurableDisk = dur
   if (isReserved) keepAsSpare(file, disk);
   if (recycler && !isReserved) recycler.keepThrough(recycled, replace);
   else replace();
+};
+
+const syncInBackground = async (path: string, content?: Content): Promise<void> => {
+  const fd = openSync(path, content ? 'w' : 'r', 0o600);
+  try {
+    if (content) writeWhole(durableDisk, fd, content);
+    await promisify(fsync)(fd);
+  } finally {
+    closeSync(fd);
+  }
+};
+
+/** Like `replaceDurably` without a tag or a reserve, but no vote waits while another thread syncs. */
+export const replaceInBackground = async (
+  replacement: Omit<Replacement, 'tag' | 'recycler'>,
+): Promise<void> => {
+  const { file, temporary } = replacement;
+  await syncInBackground(temporary, replacement);
+  renameSync(temporary, file);
+  await syncInBackground(dirname(file));
 };

@@ -242,13 +242,20 @@ export interface WriterTiming {
   readonly timed: boolean;
 }
 
+/** When the last acknowledgement lapses. Null if there is none, or if it never does. */
+export const getProofEndMs = (
+  { ackedMs }: Pick<WriterState, 'ackedMs'>,
+  { leaseMs, stopMs, timed }: WriterTiming,
+): MonotonicMs | null =>
+  ackedMs !== null && timed ? addMs(ackedMs, durationMs(leaseMs - stopMs)) : null;
+
 /** True while no other guard with this node's identity can have taken over. */
 export const isProvenWriter = (
-  { ackedMs, confirmed }: WriterState,
+  state: WriterState,
   nowMs: MonotonicMs,
-  { leaseMs, stopMs, timed }: WriterTiming,
+  timing: WriterTiming,
 ): boolean =>
-  ackedMs !== null && confirmed && (!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)));
+  state.ackedMs !== null && state.confirmed && nowMs < (getProofEndMs(state, timing) ?? Infinity);
 
 /** @param timing `sentMs` is when the report was sent. */
 export const onAcknowledged = (

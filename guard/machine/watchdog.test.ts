@@ -35,9 +35,9 @@ const seconds = (count: number, stops?: { loop: Loop; atS: number }): [number, L
   );
 
 describe('the watchdog', () => {
-  test('is fed once a second while all loops make progress', () => {
+  test('is fed every 3 s while all loops make progress', () => {
     expect(run(seconds(40))).toEqual({
-      fed: Array.from({ length: 40 }, (_, at) => at * 1_000),
+      fed: Array.from({ length: 14 }, (_, at) => at * 3_000),
       logs: [],
     });
   });
@@ -50,7 +50,7 @@ describe('the watchdog', () => {
     ['report', 21_000],
   ])('is no longer fed when "%s" makes no progress', (loop, limitMs) => {
     const { fed, logs } = run(seconds(60, { loop, atS: 10 }));
-    expect(fed.at(-1)).toBe(9_000 + limitMs);
+    expect(fed.at(-1)).toBe(3_000 * Math.floor((9_000 + limitMs) / 3_000));
     expect(logs).toEqual([wording(loop)]);
   });
   test('a loop that never ran is late too', () => {
@@ -72,7 +72,7 @@ describe('the guard sends a heartbeat', () => {
   type Change = (harness: GuardHarness, until: Promise<void>) => void;
   const loopsAfter = async (change: Change, afterMs = 4_000): Promise<string[]> => {
     const seen = new Set<Loop>();
-    await withGuard({ deadlineTickMs: 500 }, async (harness) => {
+    await withGuard({ suspendCheckMs: 500 }, async (harness) => {
       await harness.during(500);
       let end = (): void => undefined;
       const until = new Promise<void>((resolve) => (end = resolve));

@@ -17,7 +17,8 @@ import {
  */
 export type Loop = 'read' | 'gate' | 'report';
 
-const feedEveryMs = durationMs(1_000);
+/** Each feeding starts a program. The unit allows 10 s, so one may fail. */
+const feedEveryMs = durationMs(3_000);
 
 /**
  * The maximum time between two iterations of each loop, derived from what an iteration may wait
@@ -77,7 +78,6 @@ export class Watchdog {
     if (late === undefined) this.feed();
   }
 
-  /** At most once a second. */
   feed(): void {
     const now = this.#options.clock.monotonicMs();
     if (this.#fedMs !== null && elapsedMs(this.#fedMs, now) < feedEveryMs) return;

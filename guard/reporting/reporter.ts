@@ -19,6 +19,7 @@ import {
 } from '../../core/safety/peer-promises.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import {
+  getProofEndMs,
   getRemainingWaitMs,
   isProvenWriter,
   hasLostRecord,
@@ -167,6 +168,11 @@ export class Reporter {
         ? hasArmedTerm(lastReport) && lastReport?.asks === undefined
         : !this.isUnarmed;
     return { leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed };
+  }
+
+  /** When this guard stops being the proven writer for lack of an acknowledgement, if ever. */
+  get provenUntilMs(): MonotonicMs | null {
+    return getProofEndMs(this.#state, this.#writerTiming);
   }
 
   get writer(): Pick<WriterState, 'mode' | 'ackedMs'> {
@@ -353,7 +359,7 @@ export class Reporter {
     const sentMs = clock.monotonicMs();
     const progress = { writer: next.writer, acked: next.after, sent: next.sequence };
     if (takeover) memory.saveTakeover(progress, takeover.before?.writer);
-    else memory.save(progress);
+    else await memory.save(progress);
     this.#state = onSent(this.#state, next.sequence);
     const reply = await this.#options.write(next, condition, signal ?? this.#options.timeout());
     if (reply.outcome === 'unknown')
@@ -365,7 +371,7 @@ export class Reporter {
     this.#state = onAcknowledged(this.#state, next, { ...this.#writerTiming, sentMs });
     this.#adoptedTerm = null;
     if (takeover) this.#promises = assumePromisesAtStart(takeover, clock.monotonicMs());
-    memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
+    await memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
     void this.#home?.commit();
     // A rival named in a restored table is out of date, and so is the wait that has just ended.
     const { rival } = reply;

@@ -59,14 +59,20 @@ test.each([
   });
 });
 
-test('the deadline applies before any loop has noticed it', async () => {
-  await withGuard({ deadlineTickMs: 60_000 }, async (harness) => {
-    await harness.during(1_000);
-    harness.readMs = 30_000;
-    expect(await follow(harness, 20_000)).toEqual([true, false]);
-    expect(harness.driver.open).toBe(true);
-  });
-});
+test.each([0, 130, 470, 910])(
+  'a guard that sleeps between its reads still closes at the deadline, if a report took %i ms',
+  async (writeMs) => {
+    await withGuard({}, async (harness) => {
+      harness.writeMs = writeMs;
+      await harness.during(5_000);
+      harness.readMs = 30_000;
+      expect(harness.getStatus().maySign).toBe(true);
+      while (harness.getStatus().maySign) await harness.during(10);
+      await harness.during(10);
+      expect(harness.driver.open).toBe(false);
+    });
+  },
+);
 
 test('a holder may not sign during a slow restart, although it holds its term again', async () => {
   await withGuard({}, async (harness) => {

@@ -8,11 +8,11 @@ import { WriterFile, getLockScope } from './writer-file.ts';
 const folder = (): string => tempDirForTest('baton-memory-');
 const writer = 'a'.repeat(32);
 
-test('the saved record and its lock scope are available to the next guard on this machine', () => {
+test('the saved record and its lock scope are available to the next guard on this machine', async () => {
   const stateDir = folder();
   const file = new WriterFile({ stateDir, place: 'boot 1' });
   expect(file.last).toBe(null);
-  file.save({ writer, acked: 7, sent: 7 });
+  await file.save({ writer, acked: 7, sent: 7 });
   expect(new WriterFile({ stateDir, place: 'boot 2' }).last).toEqual({
     writer,
     acked: 7,
@@ -24,14 +24,14 @@ test('the saved record and its lock scope are available to the next guard on thi
   );
 });
 
-test('the next guard finds the boot of a takeover, and whether that guard has closed', () => {
+test('the next guard finds the boot of a takeover, and whether that guard has closed', async () => {
   const stateDir = folder();
   const boot = { machine: 'i-1', id: 'boot 1' };
   const find = () => new WriterFile({ stateDir, place: 'boot 2' }).find(writer);
   const file = new WriterFile({ stateDir, place: 'boot 1', boot });
   file.saveTakeover({ writer, acked: 6, sent: 7 });
   expect(find()).toEqual({ writer, acked: 6, sent: 7, place: 'boot 1', boot, closed: false });
-  file.save({ writer, acked: 9, sent: 9 });
+  await file.save({ writer, acked: 9, sent: 9 });
   file.saveClosed(writer);
   expect(find()).toEqual({ writer, acked: 9, sent: 9, place: 'boot 1', boot, closed: true });
   writeFileSync(join(stateDir, 'takeovers.json'), '[{');
@@ -57,16 +57,20 @@ test.each([
   expect(new WriterFile({ stateDir, place: 'boot 1' }).last).toBe(null);
 });
 
-test('a failed write keeps the old record, so the next guard waits', () => {
+test('a failed write keeps the old record, so the next guard waits', async () => {
   const stateDir = folder();
-  new WriterFile({ stateDir, place: 'boot 1' }).save({ writer, acked: 7, sent: 7 });
+  await new WriterFile({ stateDir, place: 'boot 1' }).save({ writer, acked: 7, sent: 7 });
   const full = {
     ...realDisk,
     openSync: () => {
       throw new Error('ENOSPC');
     },
   };
-  new WriterFile({ stateDir, place: 'boot 1', disk: full }).save({ writer, acked: 8, sent: 8 });
+  await new WriterFile({ stateDir, place: 'boot 1', disk: full }).save({
+    writer,
+    acked: 8,
+    sent: 8,
+  });
   expect(new WriterFile({ stateDir, place: 'boot 1' }).last).toMatchObject({ acked: 7 });
 });
 

@@ -13,7 +13,11 @@ import {
   type WriterRecords,
 } from '../../core/safety/writer-record.ts';
 import { fillReserve } from '../../adapters/os/disk-reserve.ts';
-import { replaceDurably } from '../../adapters/os/durable.ts';
+import {
+  replaceDurably,
+  replaceInBackground,
+  type Replacement,
+} from '../../adapters/os/durable.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 
 /**
@@ -44,7 +48,8 @@ export interface WriterStore extends Location {
   find(writer: string | undefined): WriterRecord | null;
   /** For a guard that has not taken over yet. It keeps the record of the `replaced` writer. */
   saveTakeover(progress: WriterProgress, replaced: string | undefined): void;
-  save(progress: WriterProgress): void;
+  /** Resolves once the record is durable, or could not be written. Calls must not overlap. */
+  save(progress: WriterProgress): Promise<void>;
   saveClosed(writer: string): void;
 }
 
@@ -100,17 +105,19 @@ export class WriterFile implements WriterStore {
     }
   }
 
-  #write(name: string, value: unknown): void {
+  #toReplacement(name: string, value: unknown): Replacement {
     const file = join(this.#stateDir, name);
+    const text = JSON.stringify(value);
+    return { file, temporary: `${file}.tmp`, text, description: 'the writer' };
+  }
+
+  #write(name: string, value: unknown): void {
+    const replacement = this.#toReplacement(name, value);
     try {
-      const text = JSON.stringify(value);
-      replaceDurably(
-        { file, temporary: `${file}.tmp`, text, description: 'the writer' },
-        this.#disk,
-      );
+      replaceDurably(replacement, this.#disk);
     } catch (error) {
       // A broken disk must not keep the guard from reporting. The next guard then waits longer.
-      logFailure(`Writing ${file}`, error);
+      logFailure(`Writing ${replacement.file}`, error);
     }
   }
 
@@ -138,9 +145,17 @@ export class WriterFile implements WriterStore {
     this.#write('takeovers.json', this.#records.takeovers);
   }
 
-  save(progress: WriterProgress): void {
-    this.#records = { ...this.#records, last: { ...progress, place: this.place ?? '' } };
-    this.#write('writer.json', this.#records.last);
+  async save(progress: WriterProgress): Promise<void> {
+    const last = { ...progress, place: this.place ?? '' };
+    this.#records = { ...this.#records, last };
+    if (this.#disk === realDisk) {
+      try {
+        return await replaceInBackground(this.#toReplacement('writer.json', last));
+      } catch {
+        // The blocking write can use the reserve of a full disk, and logs its own failure.
+      }
+    }
+    this.#write('writer.json', last);
   }
 
   saveClosed(writer: string): void {

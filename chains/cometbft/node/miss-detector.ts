@@ -52,10 +52,14 @@ export class MissDetector {
     return this.#lastSigned;
   }
 
-  /** Whether the latest final commits lack the validator's signature. */
-  async check(head: number, signal: AbortSignal): Promise<boolean> {
+  /**
+   * Whether the latest final commits lack the validator's signature.
+   * @param options.isLazy reads no commit until enough have passed to change the result.
+   */
+  async check(head: number, signal: AbortSignal, { isLazy = false } = {}): Promise<boolean> {
     const final = head - 1;
     if (final <= this.#checkedHeight) return this.#isMissing;
+    if (isLazy && this.#lastSigned !== null && final - this.#lastSigned < minMisses) return false;
     try {
       this.#lastSigned = await this.#findLastSigned(final, signal);
     } catch (error) {

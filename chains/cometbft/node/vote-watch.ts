@@ -49,7 +49,9 @@ export class VoteWatch {
     { synced, height, isConnected }: Health & { readonly isConnected: boolean },
     signal: AbortSignal,
   ): Promise<boolean> {
-    const isMissing = synced && height !== null && (await this.#misses.check(height, signal));
+    const isLazy = this.#requests.isUpToDate;
+    const isMissing =
+      synced && height !== null && (await this.#misses.check(height, signal, { isLazy }));
     const { lastSigned } = this.#misses;
     // A connected node whose RPC fails for a moment is still the same node.
     if (!isConnected || (!synced && height !== null)) this.#requests.reset();

@@ -48,6 +48,11 @@ export class DutyRequests {
     this.#expectedMs = this.#options.clock.monotonicMs();
   }
 
+  /** It has asked since the last duty that was due. */
+  get isUpToDate(): boolean {
+    return this.#hasRequested && this.#unrequested === 0;
+  }
+
   get state(): NonNullable<GuardFacts['dutyRequests']> {
     const { clock, maxUnrequested, quietMs } = this.#options;
     if (this.#unrequested >= maxUnrequested) return 'missing';

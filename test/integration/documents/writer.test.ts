@@ -20,11 +20,11 @@ const firstReport = { writer: crashed, after: 7, sequence: 8 };
 
 let node: FakeNode;
 let stateDir = '';
-beforeEach(() => {
+beforeEach(async () => {
   node = new FakeNode();
   stateDir = join(node.root, 'var/lib/baton/hub-1');
   const file = new WriterFile({ stateDir, place: 'p net:[1]', boot: { machine: 'm', id: 'b' } });
-  file.save({ writer: earlier, acked: 7, sent: 7 });
+  await file.save({ writer: earlier, acked: 7, sent: 7 });
   file.saveTakeover({ writer: crashed, acked: 7, sent: 8 });
   // The next guard reads the list and writes it again.
   new WriterFile({ stateDir, place: null }).saveTakeover({

@@ -223,7 +223,7 @@ export const withGuard = async (
   options: {
     config?: Record<string, unknown>;
     stored?: NodeReport | undefined;
-    deadlineTickMs?: number;
+    suspendCheckMs?: number;
     writer?: string;
     deleteTermRecord?: () => void;
     memory?: WriterStore;
@@ -352,9 +352,9 @@ export const withGuard = async (
     onReady: () => {
       harness.driver.log.push('ready');
     },
-    ...(options.deadlineTickMs === undefined
+    ...(options.suspendCheckMs === undefined
       ? {}
-      : { deadlineTickMs: durationMs(options.deadlineTickMs) }),
+      : { suspendCheckMs: durationMs(options.suspendCheckMs) }),
     readLease: async () => {
       const found = await slowLeases.read(validator);
       harness.reads += 1;

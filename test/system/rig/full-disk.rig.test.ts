@@ -27,7 +27,7 @@ const mountDisk = (type: string): string => {
 test.for(['ext4', 'xfs'])(
   'the guard saves its records on %s while a log takes every free block',
   { timeout: 120_000 },
-  (type, { skip }) => {
+  async (type, { skip }) => {
     skip(type === 'xfs' && !hasXfs, 'it needs xfsprogs and a kernel with XFS');
     const disk = mountDisk(type);
     const stateDir = join(disk, 'state');
@@ -41,7 +41,7 @@ test.for(['ext4', 'xfs'])(
     const fill = ['if=/dev/zero', `of=${disk}/log`, 'bs=4k', 'oflag=append', 'conv=notrunc,fsync'];
     for (let round = 1; round <= 50; round += 1) {
       spawnSync('dd', fill);
-      writers.save({ writer: 'a', acked: round, sent: round });
+      await writers.save({ writer: 'a', acked: round, sent: round });
       persistTerm(stateDir, t(round));
       terms.save({ term: t(round), exact: true });
       sign(round);

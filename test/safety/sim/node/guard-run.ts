@@ -208,7 +208,7 @@ const probeDuty: Vote = {
   extension: new Uint8Array(),
 };
 
-const deadlineTickMs = durationMs(1_000);
+const suspendCheckMs = durationMs(1_000);
 const restartMs = 500;
 
 export class GuardRun {
@@ -470,7 +470,7 @@ export class GuardRun {
           ? (report, duty) =>
               records.writeLastDuty(report, duty, clock.timeout(config.timing.readTimeoutMs))
           : undefined,
-      deadlineTickMs,
+      suspendCheckMs,
       ...(ownKey && { requireNoOwnKey: ownKey.requireNone }),
       log,
       persistTerm: (term) => {
