@@ -58,7 +58,11 @@ export const startCometbft = async (folder: string): Promise<Client> => {
   };
 };
 
-export const startEthereum = async (keyCount: number): Promise<Client> => {
+/** @param connection `close` opens a new one for each vote. */
+export const startEthereum = async (
+  keyCount: number,
+  connection = 'keep-alive',
+): Promise<Client> => {
   const bls = await loadBls();
   const secrets = Array.from({ length: keyCount }, (_, index) =>
     String(index).padStart(63, 'a').padStart(64, '0'),
@@ -86,7 +90,7 @@ export const startEthereum = async (keyCount: number): Promise<Client> => {
       const url = `http://127.0.0.1:${signerPort}/api/v1/eth2/sign/${publicKeys[votes % keyCount]}`;
       const response = await fetch(url, {
         method: 'POST',
-        headers: { 'content-type': 'application/json' },
+        headers: { 'content-type': 'application/json', connection },
         body: JSON.stringify(makeVoteRequest(epoch - 1, epoch)),
       }).catch(() => null);
       await response?.arrayBuffer();

@@ -20,6 +20,8 @@ interface GuardOptions {
   readonly folder: string;
   readonly client: Client;
   readonly stack: Stack;
+  /** Added to each of its syncs. */
+  readonly syncMs?: number;
 }
 
 /** Fast polls, so that 300 moves take little time. */
@@ -51,12 +53,12 @@ export class GuardProcess {
   }
 
   #spawn(): ChildProcess {
-    const { program, folder, stack } = this.#options;
+    const { program, folder, stack, syncMs = 0 } = this.#options;
     const log = openSync(join(folder, 'guard.log'), 'a');
     const PATH = [folder, process.env['PATH']].join(delimiter);
     const child = fork(program, ['--config', join(folder, 'guard.json')], {
       execArgv: ['--expose-gc', '--import', join(import.meta.dirname, 'usage.mjs')],
-      env: { ...stack.environment, PATH, BATON_ROOT: folder },
+      env: { ...stack.environment, PATH, BATON_ROOT: folder, BENCH_SYNC_MS: String(syncMs) },
       stdio: ['ignore', log, log, 'ipc'],
     });
     closeSync(log);

@@ -42,7 +42,7 @@ const writeHome = (folder: string): void => {
 };
 
 /** The node's RPC, from which the guard reads commits of the Cosmos Hub's size. Its head is above every vote. */
-const startRpc = (): Promise<string> => {
+export const startRpc = (): Promise<string> => {
   const chain = new PlainCometbft(clock, { chainId, size: 180 });
   Object.assign(chain.members[0] ?? {}, { address: toAddress(hubKey.publicKey) });
   return listen(createServer(chain.handle));

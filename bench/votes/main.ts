@@ -1,13 +1,13 @@
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { systemClock as clock } from '../../adapters/os/clock.ts';
-import { listChildPids } from '../../test/system/rig/nspawn.ts';
 import { findMissingRequirement } from '../../test/system/rig/rootfs.ts';
 import { percentile } from '../figures.ts';
+import { readCpuMs, readResidentMb } from '../guard/process-usage.ts';
 import { waitFor } from '../guard/stack.ts';
 import { describeMachine, writeSection } from '../page.ts';
 import { startGuard } from './guard.ts';
@@ -28,28 +28,6 @@ const { values } = parseArgs({ options: { quick: flag, write: flag } });
 const warmUp: Phase = { lengthMs: 3_000, pauseMs: 5 };
 const busy: Phase = { lengthMs: values.quick ? 20_000 : 120_000, pauseMs: 10 };
 const idle: Phase = { lengthMs: values.quick ? 10_000 : 60_000, pauseMs: 250 };
-
-/** Sums a figure from /proc over a signer and its children, of which one may just have ended. */
-const sumFigure = (pid: number, file: string, parse: (text: string) => number): number =>
-  [pid, ...listChildPids(pid)].reduce((sum, id) => {
-    try {
-      return sum + parse(readFileSync(`/proc/${id}/${file}`, 'utf8'));
-    } catch {
-      return sum;
-    }
-  }, 0);
-
-const msPerTick = 10;
-
-/** Includes the programs that it has run. */
-const readCpuMs = (pid: number): number =>
-  sumFigure(pid, 'stat', (text) => {
-    const fields = text.split(') ').at(-1)?.split(' ') ?? [];
-    return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * msPerTick, 0);
-  });
-
-const readResidentMb = (pid: number): number =>
-  sumFigure(pid, 'status', (text) => (Number(/VmRSS:\s+(\d+)/.exec(text)?.[1] ?? 0) * 1_024) / 1e6);
 
 const missing = findMissingRequirement();
 if (missing !== null) throw new Error(`The benchmark cannot run: ${missing}`);
