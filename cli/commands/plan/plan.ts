@@ -1,3 +1,4 @@
+import { findRefusal } from '../../../adapters/aws/poll.ts';
 import { pluralize } from '../../../core/format.ts';
 import type { Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
@@ -23,7 +24,11 @@ import {
   type MonitoredChange,
 } from '../../operations/plan/monitored-changes.ts';
 import { reviewStack } from '../../operations/apply/stack-warning.ts';
-import { findFarWatermark, withWatermarkWarning } from '../../operations/plan/watermarks.ts';
+import {
+  findFarWatermark,
+  type FarWatermark,
+  withWatermarkWarning,
+} from '../../operations/plan/watermarks.ts';
 import type { planJson } from './json.ts';
 import { reviewGuardFiles } from '../../operations/nodes/review-files.ts';
 
@@ -53,6 +58,15 @@ const formatCount = (label: string, changes: readonly MonitoredChange[]): string
     : [`${label}: ${pending} to write, ${changes.length - pending} unchanged.`];
 };
 
+/** Only a custodian may read the sign state that was sealed with a key. */
+const findVisibleWatermark = (context: Context, change: Change): Promise<FarWatermark | null> =>
+  findFarWatermark(context, change).catch((error: unknown) => {
+    if (change.kind !== 'enrol' || findRefusal(error) !== 'permission') throw error;
+    const { id } = change.config;
+    context.output.progress(`! You may not read the sealed key of ${id}, so only apply checks it.`);
+    return null;
+  });
+
 /** `baton plan`: shows what `apply` would write, and the consequences. Changes nothing. */
 export const plan = async (
   context: Context,
@@ -64,7 +78,7 @@ export const plan = async (
   await reviewVantages(context, [...stored, ...monitored]);
   const changes: Change[] = [];
   for (const change of await withRollouts(context, stored, { readsVault: false }))
-    changes.push(withWatermarkWarning(change, await findFarWatermark(context, change)));
+    changes.push(withWatermarkWarning(change, await findVisibleWatermark(context, change)));
   const count = (kind: ChangeKind): number =>
     changes.filter((change) => change.kind === kind).length;
   const counts = {

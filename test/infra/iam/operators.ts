@@ -205,7 +205,7 @@ const endpoint = async (
   };
 };
 
-const buildContext = (world: World, onCall: OnCall, arn: string): Context => {
+export const buildContext = (world: World, onCall: OnCall, arn: string): Context => {
   const { scheduler } = world;
   const { clock } = world.operators.createContext(arn);
   const caller = { ...nobody, arn };
