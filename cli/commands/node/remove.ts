@@ -22,6 +22,9 @@ import {
   chooseNodes,
   dropEntry,
   entryLabel,
+  groupByMachine,
+  machineLabel,
+  type MachineEntries,
   type NodeChoice,
   type NodeEntry,
 } from '../../operations/nodes/entries.ts';
@@ -161,44 +164,41 @@ const fenceRetiredHolder = async (
   }
 };
 
-const revokeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => {
-  const { node } = entry;
+const revokeIdentity = async (admin: Admin, entries: MachineEntries): Promise<void> => {
+  const { node } = entries;
   const site = admin.at(node);
-  if ((await removeFromRole(admin, entry)).length > 0 || (await isListed(admin, node.id))) return;
+  if ((await removeFromRole(admin, entries)).length > 0 || (await isListed(admin, node.id))) return;
   const machine = await site.machines.find(node.id);
   if (machine?.stack === admin.home.stack) await site.machines.untag(node.id);
   if (machine?.role === machineRole(admin, site)) await site.machines.removeRole(node.id);
 };
 
-const removeNode = async (
+/** @returns what to tell the operator. */
+const removeGuard = async (
   admin: Admin,
   entry: NodeEntry,
-  { file, gone, isLeavingFile }: RemoveOptions & { readonly isLeavingFile: boolean },
+  { gone = false }: RemoveOptions,
 ): Promise<string[]> => {
-  const { config, node } = entry;
+  const { node } = entry;
   const label = entryLabel(entry);
+  // The prompt and the deployments take time, during which a custodian may enrol it.
+  await requireStandby(admin, entry);
   await runStep(admin, `${label}: 1/3 removing it from the stored configuration`, () =>
     removeFromConfig(admin, entry),
   );
-  const warnings = await fenceRetiredHolder(admin, entry, gone === true);
+  const warnings = await fenceRetiredHolder(admin, entry, gone);
   const result =
     !gone && hasId(node)
       ? await runStep(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry))
       : untouched;
-  if (hasId(node)) {
-    await runStep(admin, `${label}: 3/3 removing its role and tag`, () =>
-      revokeIdentity(admin, entry),
-    );
-  }
-  const stored = await readNodesConfig(admin, config.id);
-  const dropped =
-    isLeavingFile || (stored !== undefined && (await dropEntry(file, entry, stored.config.holder)));
-  return [
-    `${label} is removed. ${result}`,
-    ...warnings,
-    ...(dropped ? [] : [`  Remove it from ${file}.`]),
-    ...(hasOwnRole(admin, node) ? [`  Your own IAM role was not deleted: ${node.principal}`] : []),
-  ];
+  return [`${label} is removed. ${result}`, ...warnings];
+};
+
+/** Last, so that the same command can continue after a failure. */
+const removeFromFile = async (admin: Admin, entry: NodeEntry, file: string): Promise<string[]> => {
+  const stored = await readNodesConfig(admin, entry.config.id);
+  const isDropped = stored !== undefined && (await dropEntry(file, entry, stored.config.holder));
+  return isDropped ? [] : [`  Remove ${entryLabel(entry)} from ${file}.`];
 };
 
 interface Unenrolled {
@@ -285,6 +285,7 @@ export const removeNodes = async (
     admin,
     entries.map(({ node }) => node),
   );
+  if (entries.length > 1) context.output.progress(`- ${entries.map(entryLabel).join(', ')}`);
   if (!options.yes) {
     const question = await formatQuestion(context, entries, { ...options, keyless });
     await requireYes(context, options.yes, question);
@@ -293,17 +294,26 @@ export const removeNodes = async (
   for (const site of options.gone ? [] : sites) await deploySite(admin, site);
   const lines: string[] = [];
   for (const removal of removals) await writePreparedRemoval(admin, removal);
-  for (const entry of entries) {
-    try {
-      // The prompt and the deployments take time, during which a custodian may enrol it.
-      await requireStandby(admin, entry);
-      const isLeavingFile = emptied.includes(entry.config.id);
-      lines.push(...(await removeNode(admin, entry, { ...options, isLeavingFile })));
-    } catch (error) {
-      // The earlier nodes are removed, and their warnings must not be lost.
-      for (const line of lines) context.output.progress(line);
-      throw error;
+  try {
+    for (const machine of groupByMachine(entries)) {
+      const { node } = machine;
+      const own = entries.filter((entry) => entry.node.id === node.id);
+      for (const entry of own) lines.push(...(await removeGuard(admin, entry, options)));
+      if (hasId(node)) {
+        await runStep(admin, `${machineLabel(machine)}: 3/3 removing its role and tag`, () =>
+          revokeIdentity(admin, machine),
+        );
+      }
+      for (const entry of own.filter(({ config }) => !emptied.includes(config.id))) {
+        lines.push(...(await removeFromFile(admin, entry, options.file)));
+      }
+      if (hasOwnRole(admin, node))
+        lines.push(`  Your own IAM role was not deleted: ${node.principal}`);
     }
+  } catch (error) {
+    // The earlier guards are removed, and their warnings must not be lost.
+    for (const line of lines) context.output.progress(line);
+    throw error;
   }
   for (const id of emptied) {
     lines.push(

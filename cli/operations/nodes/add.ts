@@ -20,7 +20,15 @@ import {
 } from './admin.ts';
 import { wakeAgent, whenOnline, type RestartAgent } from './agents.ts';
 import { withAppliedSettings } from './applied-settings.ts';
-import { chooseNodes, entryLabel, type NodeChoice, type NodeEntry, writeField } from './entries.ts';
+import {
+  chooseNodes,
+  entryLabel,
+  groupByMachine,
+  machineLabel,
+  type NodeChoice,
+  type NodeEntry,
+  writeField,
+} from './entries.ts';
 import { type GuardEntry, readGuardFile } from './guard-file.ts';
 import { describeCost, needsNewTerm } from './holder-change.ts';
 import { readStanding, startGuard } from './install-guard.ts';
@@ -114,12 +122,6 @@ const attachMachineRole = async (admin: Admin, entry: NodeEntry): Promise<void> 
   }
 };
 
-const createNodeRole = async (admin: Admin, entry: NodeEntry, file: string): Promise<void> => {
-  if (hasOwnRole(admin, entry.node)) return;
-  await addToRole(admin, entry);
-  await writeField(file, entry, 'principal', getNodeRole(admin, entry.node).principal);
-};
-
 /**
  * Every machine gets its role first, so that the waits for their SSM agents overlap. Nodes that sign
  * come last, so that bad settings fail on a standby.
@@ -144,10 +146,15 @@ export const setUpNodes = async (
       },
     );
   }
-  for (const entry of entries) {
-    await runStep(admin, `${entryLabel(entry)}: 2/4 creating the node's role`, () =>
-      createNodeRole(admin, entry, file),
-    );
+  const managed = entries.filter(({ node }) => !hasOwnRole(admin, node));
+  for (const machine of groupByMachine(managed)) {
+    const { node } = machine;
+    await runStep(admin, `${machineLabel(machine)}: 2/4 creating the node's role`, async () => {
+      await addToRole(admin, machine);
+      for (const entry of managed.filter((one) => one.node.id === node.id)) {
+        await writeField(file, entry, 'principal', getNodeRole(admin, node).principal);
+      }
+    });
   }
   const signers: GuardEntry[] = [];
   for await (const entry of whenOnline(admin, entries)) {
@@ -196,6 +203,25 @@ const describeOwnKey = async (admin: Admin, entry: GuardEntry): Promise<string[]
   ];
 };
 
+type Registrar = (entry: NodeEntry) => ReturnType<typeof registerMachine>;
+
+/** A name on the command line is one machine, which is registered once for all its validators. */
+const createRegistrar = (admin: Admin, { all, openHost }: AddOptions): Registrar => {
+  const known = new Map<string, Awaited<ReturnType<Registrar>>>();
+  return async (entry) => {
+    const { name } = entry.node;
+    const label = entryLabel(entry);
+    const key = all ? label : name;
+    const result =
+      known.get(key) ??
+      (await runStep(admin, `${label}: registering it with SSM`, () =>
+        registerMachine(admin, entry, openHost?.(name)),
+      ));
+    known.set(key, result);
+    return result;
+  };
+};
+
 /**
  * `baton node add`: gives machines a role, a tag and a guard with the current settings. They get
  * no key: a custodian seals and applies afterwards.
@@ -234,12 +260,10 @@ export const addNodes = async (
   for (const site of sites) await deploySite(admin, site);
   const nodes: JsonOutput<typeof nodeJson>['nodes'][number][] = [];
   const registered: GuardEntry[] = [];
+  const register = createRegistrar(admin, options);
   for (const entry of entries) {
     const { config, node } = entry;
-    const register = () => registerMachine(admin, entry, options.openHost?.(node.name));
-    const id = hasId(node)
-      ? node.id
-      : await runStep(admin, `${entryLabel(entry)}: registering it with SSM`, register);
+    const id = hasId(node) ? node.id : await register(entry);
     if (typeof id !== 'string') {
       nodes.push({
         validator: config.id,
@@ -258,20 +282,21 @@ export const addNodes = async (
   const renewals = await renewTerms(admin, registered, !options.yes);
   const result = {
     lines: [
-      ...nodes.flatMap(({ validator, name, register }) =>
-        register === null
-          ? [`${validator}/${name}: its guard is installed and reporting.`]
+      ...[...Map.groupBy(nodes, (node) => node.register)].flatMap(([command, group]) => {
+        const labels = group.map(({ validator, name }) => `${validator}/${name}`);
+        return command === null
+          ? labels.map((label) => `${label}: its guard is installed and reporting.`)
           : [
-              `${validator}/${name}: it is not registered with AWS yet. Within a day, run on that machine:`,
-              `    ${register}`,
-            ],
-      ),
+              `${labels.join(', ')}: it is not registered with AWS yet. Within a day, run on that machine:`,
+              `    ${command}`,
+            ];
+      }),
       ...notes.flat(),
       ...renewals.flatMap(({ lines }) => lines),
     ],
     json: { nodes },
   };
-  if (nodes.some(({ register }) => register !== null)) {
+  if (nodes.some((node) => node.register !== null)) {
     return { ...result, next: 'run the same command again', exitCode: exitCodes.handedOver };
   }
   const apply = {

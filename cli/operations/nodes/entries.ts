@@ -1,6 +1,7 @@
 import { type Document, isAlias, isCollection, isMap, isSeq } from 'yaml';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { hasId } from '../../../core/config/draft.ts';
 import { requireNodesInFile } from '../../../core/config/monitored.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { writeAtomically } from '../../io/files.ts';
@@ -22,6 +23,21 @@ export interface NodeChoice {
 }
 
 export const entryLabel = ({ config, node }: NodeEntry): string => `${config.id}/${node.name}`;
+
+/** The chosen validators of one machine, which share its role. */
+export interface MachineEntries {
+  readonly node: NodeConfig;
+  readonly configs: readonly ValidatorConfig[];
+}
+
+export const groupByMachine = (entries: readonly NodeEntry[]): MachineEntries[] =>
+  [...Map.groupBy(entries, ({ node }) => node.id).values()].map((group) => ({
+    node: (group[0] as NodeEntry).node,
+    configs: group.map(({ config }) => config),
+  }));
+
+export const machineLabel = ({ node, configs }: MachineEntries): string =>
+  `${configs.map(({ id }) => id).join(',')}/${node.name}`;
 
 const parseValidators = (text: string, file: string): ValidatorConfig[] =>
   parseDraftText(text, file).validators;
@@ -53,7 +69,7 @@ export const chooseNodes = async (
     });
   }
   if (all) return entries;
-  return [...new Set(names)].flatMap((name) => {
+  const chosen = names.flatMap((name) => {
     const matches = entries.filter(({ node }) => node.name === name || node.id === name);
     if (matches.length === 0) {
       throw new BatonError('HolderUnknown', `${file} names no node ${name}`, {
@@ -61,18 +77,21 @@ export const chooseNodes = async (
         fix: 'Check the name. To write a new node into the file: baton init --add',
       });
     }
-    if (matches.length > 1) {
+    // Each validator names its nodes by itself, so one name may stand for several machines.
+    const ids = new Set(matches.map(({ node }) => (hasId(node) ? node.id : null)));
+    if (ids.size > 1) {
       throw new BatonError(
         'InputInvalid',
         `${name} could be ${matches.map(entryLabel).join(' or ')}`,
         {
           field: '--validator',
-          fix: 'Add --validator ID.',
+          fix: 'Name the machine by its id, or add --validator ID.',
         },
       );
     }
     return matches;
   });
+  return [...new Set(chosen)];
 };
 
 /** Follows aliases, which `getIn` does not. */

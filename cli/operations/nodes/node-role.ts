@@ -5,7 +5,7 @@ import { maxValidatorsPerMachine } from '../../../core/guard/machine-limit.ts';
 import { listPolicyOutputs } from '../draft/next-steps.ts';
 import { type Admin, splitCommas } from './admin.ts';
 import { loadTemplate } from './ejected.ts';
-import type { NodeEntry } from './entries.ts';
+import { groupByMachine, type MachineEntries, type NodeEntry } from './entries.ts';
 import { setupFailed } from './step.ts';
 
 /**
@@ -70,22 +70,27 @@ export const requireRoomInRoles = async (
   entries: readonly NodeEntry[],
 ): Promise<void> => {
   const managed = entries.filter(({ node }) => hasId(node) && !hasOwnRole(admin, node));
-  for (const [id, { node }] of new Map(managed.map((entry) => [entry.node.id, entry]))) {
+  for (const { node, configs } of groupByMachine(managed)) {
     const deployed = await admin.at().stacks.read(stackName(admin, node));
-    const added = managed.filter((entry) => entry.node.id === id).map(({ config }) => config.id);
     const present = splitCommas(deployed?.parameters['Validators']);
-    requireWithinLimit(admin, node, new Set([...present, ...added]));
+    requireWithinLimit(admin, node, new Set([...present, ...configs.map(({ id }) => id)]));
   }
 };
 
-export const addToRole = async (admin: Admin, { config, node }: NodeEntry): Promise<void> => {
+export const addToRole = async (admin: Admin, { configs, node }: MachineEntries): Promise<void> => {
   const { stacks } = admin.at();
   const { account, region } = admin.at(node);
   const { NodeRolePrefix, PermissionsBoundaryArn } = admin.stack.parameters;
   const before = (await stacks.read(stackName(admin, node)))?.parameters ?? {};
-  const validators = new Set([...splitCommas(before['Validators']), config.id]);
+  const validators = new Set([
+    ...splitCommas(before['Validators']),
+    ...configs.map(({ id }) => id),
+  ]);
   requireWithinLimit(admin, node, validators);
-  const policies = new Set([...splitCommas(before['PolicyArns']), ...getPolicyArns(admin, config)]);
+  const policies = new Set([
+    ...splitCommas(before['PolicyArns']),
+    ...configs.flatMap((config) => getPolicyArns(admin, config)),
+  ]);
   await stacks.deploy(stackName(admin, node), loadTemplate(admin.ejected.folder, 'node'), {
     NodeId: node.id,
     NodeAccount: account,
@@ -100,12 +105,12 @@ export const addToRole = async (admin: Admin, { config, node }: NodeEntry): Prom
 /** The role is deleted with its last validator. @returns the validators that it still serves. */
 export const removeFromRole = async (
   admin: Admin,
-  { config, node }: NodeEntry,
+  { configs, node }: MachineEntries,
 ): Promise<string[]> => {
   const { stacks } = admin.at();
   const name = stackName(admin, node);
   const remaining = splitCommas((await stacks.read(name))?.parameters['Validators']).filter(
-    (id) => id !== config.id,
+    (id) => !configs.some((config) => config.id === id),
   );
   if (remaining.length === 0) await stacks.delete(name);
   else await stacks.setParameter(name, 'Validators', remaining.join());

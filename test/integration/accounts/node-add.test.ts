@@ -11,10 +11,16 @@ import { MachineSetup } from '../../../adapters/aws/deployment/machine-setup.ts'
 import { Command } from '../../../adapters/aws/fencing/ssm-command.ts';
 import { Stacks } from '../../../adapters/aws/deployment/stacks.ts';
 import { mergeSettings, type GuardSettings } from '../../../cli/operations/draft/guard-settings.ts';
+import { removeNodes, type RemoveOptions } from '../../../cli/commands/node/remove.ts';
 import { renewTerm } from '../../../cli/operations/move/renew.ts';
 import { addNodes, setUpNodes } from '../../../cli/operations/nodes/add.ts';
 import { connectAdmin, type Admin, type AdminSite } from '../../../cli/operations/nodes/admin.ts';
-import { chooseNodes, type NodeEntry } from '../../../cli/operations/nodes/entries.ts';
+import {
+  chooseNodes,
+  groupByMachine,
+  type MachineEntries,
+  type NodeEntry,
+} from '../../../cli/operations/nodes/entries.ts';
 import {
   addToRole,
   removeFromRole,
@@ -224,13 +230,71 @@ test('a restarted agent gets its guard at once, although an earlier machine neve
   expect(Math.floor(clock.monotonicMs() / minuteMs)).toBe(31);
 });
 
+const toMachine = (...entries: NodeEntry[]) => groupByMachine(entries)[0] as MachineEntries;
+
+test('one name adds and removes a machine for 15 validators, with one change of its stack', async () => {
+  const changes: string[] = [];
+  const { admin, site, file, inventory } = await setUp();
+  const [validator] = (yaml() as { validators: [{ chain: object }] }).validators;
+  const validators = Array.from({ length: 15 }, (_, index) => ({
+    ...validator,
+    id: `hub-${index + 1}`,
+    chain: { ...validator.chain, chainId: `chain-${index}` },
+    nodes: [
+      { name: 'amber', id: amber },
+      { name: 'birch', id: birch },
+    ],
+  }));
+  writeFileSync(file, stringify({ version: 1, validators }));
+  inventory.restartsAgent.add(birch);
+  await deploySite(admin, site);
+  for (const method of ['deploy', 'setParameter', 'delete'] as const) {
+    const original = site.stacks[method].bind(site.stacks) as (...args: unknown[]) => never;
+    vi.spyOn(site.stacks, method).mockImplementation((...args: unknown[]) => {
+      changes.push(method);
+      return original(...args);
+    });
+  }
+  let sequence = 0;
+  const records = {
+    ...admin.records,
+    readReport: async () => makeReport({ signing: false, sequence: (sequence += 1) }),
+    readConfig: async () => undefined,
+    readFleet: async () => [],
+    past: { retirement: async () => undefined },
+    monitored: {
+      read: async () => undefined,
+      readPrepared: async () => undefined,
+      list: async () => [],
+    },
+  };
+  const fleetAdmin = {
+    ...admin,
+    records,
+    members: { read: async () => undefined },
+  } as unknown as Admin;
+  const entries = await chooseNodes(['birch'], { file });
+  const guard = { unit: 'gaiad.service' };
+  await setUpNodes(
+    fleetAdmin,
+    entries.map((entry) => ({ ...entry, guard })),
+    { file },
+  );
+  const added = await chooseNodes([birch], { file });
+  expect(added.filter(({ node }) => node.principal.endsWith(birch))).toHaveLength(15);
+  const options = { file, yes: true, gone: true } as RemoveOptions;
+  const { json } = await removeNodes(fleetAdmin, ['birch'], options, async () => fleetAdmin);
+  expect(json.nodes).toHaveLength(15);
+  expect(changes).toEqual(['deploy', 'delete']);
+});
+
 test('a machine takes 16 validators, and a 17th only after one has left', async () => {
   const { admin, listEntries } = await setUp();
   const entries = await listEntries(17);
   const first = entries[0] as NodeEntry;
   const last = entries.pop() as NodeEntry;
   await requireRoomInRoles(admin, entries);
-  for (const entry of entries) await addToRole(admin, entry);
+  await addToRole(admin, toMachine(...entries));
   await requireRoomInRoles(admin, entries);
   const refusal = {
     code: 'SetupFailed',
@@ -238,9 +302,9 @@ test('a machine takes 16 validators, and a 17th only after one has left', async 
     fix: wording(),
   };
   await expect(requireRoomInRoles(admin, [last])).rejects.toMatchObject(refusal);
-  await expect(addToRole(admin, last)).rejects.toMatchObject(refusal);
-  expect(await removeFromRole(admin, first)).toHaveLength(15);
-  await addToRole(admin, last);
+  await expect(addToRole(admin, toMachine(last))).rejects.toMatchObject(refusal);
+  expect(await removeFromRole(admin, toMachine(first))).toHaveLength(15);
+  await addToRole(admin, toMachine(last));
 });
 
 test('a stack whose policies read four tags refuses a fifth validator, and names the upgrade', async () => {
