@@ -24,7 +24,7 @@ export const coefficients = {
   validators: {
     release: {
       reads: 7.5,
-      readsPerNode: 3.5,
+      readsPerNode: 4,
       readsPerSwitch: 2,
       readsPerProviderSwitch: 4.5,
       readsPerConfigUnit: 3.5,
@@ -32,7 +32,7 @@ export const coefficients = {
     },
     gate: {
       reads: 6.5,
-      readsPerNode: 1.5,
+      readsPerNode: 2,
       readsPerSwitch: 0,
       readsPerProviderSwitch: 0.5,
       readsPerConfigUnit: 3.5,

@@ -43,9 +43,9 @@ test('counts the calls in an idle minute of four validators with two nodes each'
   expect([...validators.values()]).toEqual(
     [0, 1, 2, 3].map(() => ({
       // Duty health adds 1.5 reads and the write: $0.036 a month.
-      watchReads: 18,
+      watchReads: 19,
       healthWrites: 1,
-      pageReads: 16,
+      pageReads: 18,
       guards: { reads: 31, writes: 14 },
     })),
   );
