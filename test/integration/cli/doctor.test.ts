@@ -19,6 +19,7 @@ import {
   useCli,
   parameters,
   leases,
+  writeSoundFacts,
 } from '../../support/cli/cli-harness.ts';
 import { amber, attempt, birch, makeReport, robin, run } from '../../support/core.ts';
 import { linesWith } from '../../support/cli/messages.ts';
@@ -44,6 +45,7 @@ const enrolHealthy = async (alive: readonly (typeof amber)[] = [amber, birch]): 
   await enrolled();
   await writeReports([amber, birch]);
   for (const node of [amber, birch]) await reportClient(node, '0.38.19', 'off');
+  for (const node of [amber, birch]) await writeSoundFacts(node);
   set({ onSleep: () => writeReports(alive) });
 };
 const findings = (): Finding[] => printedJson['findings'] as Finding[];
@@ -65,7 +67,7 @@ describe('doctor', () => {
       checksInState('unchecked'),
       checksInState('warn'),
     ]).toEqual([[], [], ['machine-loss'], ['alert-test', 'drill', 'fences', 'outage', 'region']]);
-    expect(printedJson['counts']).toEqual({ ok: 37, warn: 5, fail: 0, unknown: 0, unchecked: 1 });
+    expect(printedJson['counts']).toEqual({ ok: 39, warn: 5, fail: 0, unknown: 0, unchecked: 1 });
     expect(await leases().read(hub)).toEqual(before);
   });
   test('warns about an untested client, and fails a setting that stops a standby', async () => {

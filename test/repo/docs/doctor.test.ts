@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { registry } from '../../../chains/registries/chains.ts';
+import { checkObservations } from '../../../cli/operations/checks/check-observed.ts';
 import { healthStates } from '../../../cli/operations/checks/finding.ts';
 import { checkClients } from '../../../cli/operations/checks/check-client.ts';
 import {
@@ -157,6 +158,11 @@ test('names every check, in order', async () => {
       [birch]: {
         value: { release: null, setting: { state: 'on', sentence: noProofPrefix, fix: '' } },
       },
+    }),
+    ...checkObservations({
+      config,
+      lease: undefined,
+      guardFacts: { [amber]: { dutyRequests: 'seen', feeRecipients: {} } },
     }),
   ];
   const names = [...new Set(checks.map(({ check }) => check))];

@@ -410,3 +410,7 @@ export const useCli = ({ inMemory = false } = {}): void => {
     await dynamo.close();
   });
 };
+
+/** What a sound guard publishes beside its report. */
+export const writeSoundFacts = (node: typeof amber): Promise<void> =>
+  records().writeFacts(makeReport({ validator: hub, node }), { kmsRoute: { state: 'proven' } });

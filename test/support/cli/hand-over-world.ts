@@ -171,6 +171,7 @@ export const useHandOverWorld = ({ isSealed = true } = {}): void => {
       files: [{ path: '/k.json', role: 'loaded' }],
     });
     await writeKeyFiles(birch, {});
+    for (const node of [amber, birch]) await cli.writeSoundFacts(node);
   });
 
   afterEach(() => {
