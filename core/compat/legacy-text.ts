@@ -141,3 +141,9 @@ export const parseEnding = (
     /^(.*) Who may sign now: (.*)\. Next: (.*) \(execution [\w.-]+\)$/s.exec(message) ?? [];
   return { what, who, next };
 };
+
+export const upgradeReasonPrefix = 'Upgrade with Baton';
+
+/** An upgrade's list of moves is stored as a return, because earlier releases reject a new kind. */
+export const isUpgradeList = (list: { readonly kind: string; readonly reason: string }): boolean =>
+  list.kind === 'return' && list.reason.startsWith(upgradeReasonPrefix);

@@ -7,6 +7,7 @@ import { endWithPeriod, formatDuration, formatList, pluralize } from '../format.
 import {
   formatMachineNames,
   getRetryCommand,
+  nameList,
   type Drain,
   type DrainEnd,
   type DrainRecord,
@@ -39,10 +40,7 @@ export const getNoticeKey = (record: DrainRecord, drain: Drain, nowMs: number): 
   return days > 0 && listOwnMachines(record, drain).length > 0 ? `day-${days}` : notified;
 };
 
-const describeList = ({ kind, machines }: Drain): string =>
-  kind === 'drain'
-    ? `the drain of ${formatMachineNames(machines)}`
-    : 'the return to the preferred nodes';
+const describeList = (drain: Drain): string => `the ${nameList(drain)}`;
 
 interface Content {
   readonly subject: string;

@@ -9,7 +9,7 @@ import {
 import { hasDistinctKeys } from '../failover/readiness/distinct-keys.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import { endClaim, isEnded } from '../safety/lease.ts';
-import { getRetryCommand, type Drain, type ExcludedNodes } from './record.ts';
+import { getRetryCommand, type ExcludedNodes, type ListPurpose } from './record.ts';
 
 /** Finds what would stop signing if the drained machines were rebooted now. */
 
@@ -48,7 +48,7 @@ export interface DrainObstacle {
 }
 
 interface Scope {
-  readonly drain: Pick<Drain, 'kind' | 'machines'>;
+  readonly drain: ListPurpose;
   readonly excluded: ExcludedNodes;
 }
 

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { drainId } from '../../test/support/batch.ts';
 import { amber, birch, cedar } from '../../test/support/core.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
+import { upgradeReasonPrefix } from '../compat/legacy-text.ts';
 import type { BatchId } from '../safety/ids.ts';
 import {
   addDrain,
@@ -158,5 +159,7 @@ test('a machine with two node ids is named once, in messages and in commands', (
   expect(formatMachineNames(machines)).toBe('amber, birch');
   expect(formatMachineArguments(machines)).toBe('amber birch');
   expect(getRetryCommand({ kind: 'drain', machines })).toBe('baton drain amber birch');
-  expect(getRetryCommand({ kind: 'return', machines: [] })).toBe('baton switchover --preferred');
+  const retry = (reason: string) => getRetryCommand({ kind: 'return', machines: [], reason });
+  expect(retry('Back home.')).toBe('baton switchover --preferred');
+  expect(retry(`${upgradeReasonPrefix} 0.6.0`)).toBe('baton upgrade');
 });

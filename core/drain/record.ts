@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isUpgradeList } from '../compat/legacy-text.ts';
 import { namedNode } from '../failover/plan.ts';
 import { batchId, nodeId, validatorId, type BatchId, type NodeId } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
@@ -32,7 +33,7 @@ const drainEnd = z.object({
 });
 export type DrainEnd = z.infer<typeof drainEnd>;
 
-/** A drain, or a return to the preferred nodes. Its moves are in the batch with the same id. */
+/** A drain, a return to the preferred nodes, or an upgrade's moves. Its moves are in the batch with the same id. */
 const drain = z.object({
   id: batchId,
   kind: z.enum(['drain', 'return']),
@@ -192,8 +193,15 @@ export const formatMachineNames = (machines: Drain['machines']): string =>
 export const formatMachineArguments = (machines: Drain['machines']): string =>
   listNames(machines).join(' ');
 
+export type ListPurpose = Pick<Drain, 'kind' | 'machines' | 'reason'>;
+
+export const nameList = (list: ListPurpose): string => {
+  if (list.kind === 'drain') return `drain of ${formatMachineNames(list.machines)}`;
+  return isUpgradeList(list) ? "upgrade's list of moves" : 'return to the preferred nodes';
+};
+
 /** The command that plans what is left of a list. */
-export const getRetryCommand = ({ kind, machines }: Pick<Drain, 'kind' | 'machines'>): string =>
-  kind === 'return'
-    ? 'baton switchover --preferred'
-    : `baton drain ${formatMachineArguments(machines)}`;
+export const getRetryCommand = (list: ListPurpose): string => {
+  if (list.kind === 'drain') return `baton drain ${formatMachineArguments(list.machines)}`;
+  return isUpgradeList(list) ? 'baton upgrade' : 'baton switchover --preferred';
+};

@@ -109,7 +109,7 @@ describe('a requested move', () => {
   test('is accepted if it matches what is stored', () => {
     expect(check({ record: makeDrainRecord(makeDrain()) })).toBeNull();
     expect(check({ drain: { kind: 'drain', machines: [onCedar, onAmber] } })).toBeNull();
-    expect(check({ drain: { kind: 'return', machines: [] } })).toBeNull();
+    expect(check({ drain: { kind: 'return', machines: [], reason: '' } })).toBeNull();
   });
 
   test.each<[string, Facts, string]>([

@@ -5,7 +5,14 @@ import type { StartRequest } from '../failover/requests/request.ts';
 import { indexMachines, listMachines, type Fleet } from '../failover/placement/machines.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { formatMachineNames, getRetryCommand, type Drain, type DrainRecord } from './record.ts';
+import {
+  formatMachineNames,
+  getRetryCommand,
+  type Drain,
+  type DrainRecord,
+  type ListPurpose,
+  nameList,
+} from './record.ts';
 
 /** Validates a requested list of moves against what is stored. */
 
@@ -57,7 +64,7 @@ export const findDrainToJoin = (
     if (shared.length === 0) continue;
     const message = isDrain
       ? `a drain of ${formatMachineNames(drain.machines)} is already running`
-      : `a running return already moves ${shared[0]}`;
+      : `the running ${nameList(drain)} already moves ${shared[0]}`;
     throw new BatonError('MovePlanned', message, {
       fix: `Leave that out, or wait until it has ended: ${getRetryCommand(drain)}`,
     });
@@ -70,7 +77,7 @@ interface StoredFacts {
   readonly hash: string;
   readonly lease: Lease | undefined;
   readonly record: DrainRecord;
-  readonly drain: Pick<Drain, 'kind' | 'machines'>;
+  readonly drain: ListPurpose;
 }
 
 const explainOutdated = (move: BatchMove, facts: StoredFacts): string | null => {

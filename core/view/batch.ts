@@ -1,3 +1,4 @@
+import { isUpgradeList } from '../compat/legacy-text.ts';
 import { joinRequestText } from '../compat/stored-request.ts';
 import { describePolicies } from '../approvals/missing.ts';
 import { maxRequestLength } from '../request-text.ts';
@@ -42,7 +43,7 @@ export const summarizeBatch = (batch: Batch): string => {
   const machines = formatMachines(batch, batch.machines);
   const purposes = {
     drain: `to drain ${machines}`,
-    return: 'back to the preferred nodes',
+    return: isUpgradeList(batch) ? 'for an upgrade' : 'back to the preferred nodes',
     'lost-machine': `because ${machines} failed`,
   };
   return `One approval for a list of ${pluralize(batch.moves.length, 'move')}, ${purposes[batch.kind]}.`;
@@ -56,7 +57,7 @@ const describeCause = (batch: Batch): string => {
   const reason = endWithPeriod(truncateText(batch.reason, maxDetailLength));
   return {
     drain: `${requester} requested a drain of ${machines}: ${reason}`,
-    return: `${requester} requested a return to the preferred nodes: ${reason}`,
+    return: `${requester} requested ${isUpgradeList(batch) ? 'these moves' : 'a return to the preferred nodes'}: ${reason}`,
     'lost-machine': reason,
   }[batch.kind];
 };

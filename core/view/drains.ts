@@ -10,6 +10,8 @@ import {
   formatMachineNames,
   getExcludedNodes,
   getRetryCommand,
+  nameList,
+  type ListPurpose,
   type Drain,
   type DrainRecord,
 } from '../drain/record.ts';
@@ -59,9 +61,6 @@ export const getUndoCommand = (machines: Drain['machines']): string =>
   `baton drain ${formatMachineArguments(machines)} --undo`;
 
 /** Such as `drain of amber`. */
-export const nameList = ({ kind, machines }: Pick<Drain, 'kind' | 'machines'>): string =>
-  kind === 'drain' ? `drain of ${formatMachineNames(machines)}` : 'return to the preferred nodes';
-
 export const describeOrigin = (drain: Pick<Drain, 'by' | 'atMs' | 'reason'>): string =>
   `Requested by ${getPrincipalName(drain.by)} at ${formatUtc(drain.atMs)}: ${drain.reason}`;
 
@@ -129,7 +128,7 @@ export const toMachineFacts = (
 export const findObstacles = (
   facts: MachineFacts,
   record: DrainRecord,
-  drain: Pick<Drain, 'kind' | 'machines'>,
+  drain: ListPurpose,
 ): DrainObstacle[] => {
   const ids = new Set(drain.machines.map(({ id }) => id));
   const isTenant = ({ config }: Tenant): boolean => config.nodes.some(({ id }) => ids.has(id));

@@ -57,7 +57,7 @@ const buildBatch = async (
       requireConfig(deps, move.validator, signal),
       deps.lease.read(move.validator, signal),
     ]);
-    checkMove(move, { config, hash, lease, record, drain: { kind, machines } });
+    checkMove(move, { config, hash, lease, record, drain: { kind, machines, reason } });
     return { ...move, config, configHash: hash, approvalAlways: deps.settings.approvalRequired };
   });
   return createBatch({

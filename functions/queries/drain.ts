@@ -13,6 +13,7 @@ import {
   listExcludedMachines,
   type Drain,
   type DrainRecord,
+  type ListPurpose,
 } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isByWatch } from '../../core/failover/attempts.ts';
@@ -108,7 +109,7 @@ const readFailoverTarget = async (
 /** Reads every configuration of the fleet, and the leases of those that name one of the machines. */
 export const readMachineFacts = async (
   sources: Pick<Sources, 'clock' | 'records' | 'lease' | 'tableCheck'>,
-  drain: Pick<Drain, 'kind' | 'machines'>,
+  drain: ListPurpose,
   signal: AbortSignal,
 ): Promise<MachineFacts> => {
   const [fleet, table] = await Promise.all([

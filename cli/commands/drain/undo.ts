@@ -5,11 +5,12 @@ import {
   listDrainedMachines,
   listRunningDrains,
   type Drain,
+  nameList,
 } from '../../../core/drain/record.ts';
 import { listPreferredNodes } from '../../../core/failover/placement/placement.ts';
 import { selectMachines } from '../../../core/failover/placement/machines.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
-import { formatMachinesAre, nameList } from '../../../core/view/drains.ts';
+import { formatMachinesAre } from '../../../core/view/drains.ts';
 import { formatList, formatNext } from '../../../core/format.ts';
 import type { Context } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';

@@ -1,5 +1,4 @@
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
-import { compareNodes, findUnavailability } from '../../../core/failover/placement/placement.ts';
 import {
   hasDistinctKeys,
   isHolderSuperseded,
@@ -10,9 +9,8 @@ import { hasSigningKey } from '../../../core/guard/member.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { checkPrepared } from '../../operations/checks/check-prepared.ts';
-import { failover, followExecution } from '../../operations/move/failover.ts';
+import { followExecution } from '../../operations/move/failover.ts';
 import type { Context } from '../../operations/context.ts';
-import { exitCodes } from '../../io/exit-codes.ts';
 import type { Admin } from '../../operations/nodes/admin.ts';
 import { entryLabel } from '../../operations/nodes/entries.ts';
 import {
@@ -25,12 +23,13 @@ import { requireAgent } from '../../operations/nodes/agents.ts';
 import { pollUntil, runStep } from '../../operations/nodes/step.ts';
 import type { ClientTarget } from './client.ts';
 import { type RollActions, upgradeStopped } from './roll.ts';
-import { requireValidatorState } from '../../../functions/queries/validator-state.ts';
+import { readReports } from '../../../functions/queries/reports.ts';
+import { awaitProofs } from '../../operations/move/await-proofs.ts';
 import { observeNamedValidator } from '../../operations/validator-state.ts';
 import { predictFailover } from '../../../core/failover/assess/predict.ts';
 import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.ts';
 
-/** Implements the steps of roll.ts in AWS. */
+/** Implements the steps of roll.ts for one validator. */
 
 /** Time for a guard that an interrupted run has just restarted. */
 const firstWaitMs = 20_000;
@@ -84,34 +83,27 @@ const findSilentGuard = async (
   return silent ? `the guard of ${silent.node ?? 'a node'} does not report` : null;
 };
 
-/**
- * The best standby by priority and site. All are ready, so heights do not count.
- * @throws BatonError UpgradeStopped if each one's machine is drained or full.
- */
-const chooseStandby = async (
+const awaitStandbys = async (
   context: Context,
   config: ValidatorConfig,
   holder: NodeId,
-): Promise<NodeConfig | undefined> => {
-  const lease = await context.lease.read(config.id);
-  const facts = await requireValidatorState(
-    context,
-    { config, only: ['drains', 'loads', 'reports'], known: { lease } },
-    context.clock.timeout(readMs),
-  );
-  const compare = compareNodes(config, { leaving: [holder], reports: {} });
-  const standbys = config.nodes
-    .filter(({ id }) => id !== holder)
-    .filter(({ id }) => !hasDistinctKeys(config) || reportsActiveKeys(facts.reports[id]))
-    .sort((a, b) => compare(a.id, b.id))
-    .map((node) => ({
-      node,
-      unavailable: findUnavailability({ ...facts, config }, lease, node.id, { isDown: false }),
-    }));
-  const best = standbys.find(({ unavailable }) => !unavailable) ?? standbys[0];
-  if (!best?.unavailable) return best?.node;
-  const { reason, next } = best.unavailable;
-  throw upgradeStopped(config, `${best.node.name} cannot take over: ${reason}`, `${next}.`);
+): Promise<NodeConfig[]> => {
+  const others = config.nodes.filter(({ id }) => id !== holder);
+  await awaitProofs(context, config, { nodes: others, lease: { holder } });
+  if (!hasDistinctKeys(config)) return others;
+  const ids = others.map(({ id }) => id);
+  const reports = await readReports(context, config.id, ids, context.clock.timeout(readMs));
+  return others.filter(({ id }) => reportsActiveKeys(reports[id]));
+};
+
+const findOrigin = async (
+  { lease: leases, records }: Context,
+  { id }: ValidatorConfig,
+  reason: string,
+): Promise<NodeId | undefined> => {
+  const [lease, attempts] = await Promise.all([leases.read(id), records.journal.readAttempts(id)]);
+  const last = attempts.find(({ execution }) => execution === lease?.claim);
+  return last?.reason === reason ? lease?.evidence?.node : undefined;
 };
 
 export const createRollActions = (
@@ -133,8 +125,7 @@ export const createRollActions = (
     );
     if (installed.release === '') {
       throw upgradeStopped(
-        config,
-        `${node.name} has no installed guard`,
+        `${id}: ${node.name} has no installed guard`,
         `Install one: baton node add ${node.name} --validator ${id}.`,
       );
     }
@@ -143,9 +134,8 @@ export const createRollActions = (
   const isGuardDue = ({ release }: Installed): boolean => release !== admin.ejected.release;
   const isClientDue = ({ clientMark }: Installed): boolean =>
     client?.checksum !== undefined && clientMark !== client.checksum;
-  let limitMs = Math.min(firstWaitMs, waitMs);
   return {
-    requireHealthy: async () => {
+    requireHealthy: async (when) => {
       const lease = await admin.lease.read(id);
       if (lease && lease.term > 1 && (await admin.workflow.isRunning(lease.claim))) {
         await followExecution(admin, lease.claim);
@@ -156,16 +146,19 @@ export const createRollActions = (
         () =>
           pollUntil(
             admin,
-            limitMs,
+            when === 'after' ? waitMs : Math.min(firstWaitMs, waitMs),
             () => (isPrepared ? findSilentGuard(admin, config) : findHealthProblem(admin, id)),
             (problem) => problem === null,
           ),
       );
-      if (reason !== null) throw upgradeStopped(config, reason, `See baton doctor ${id}.`);
-      limitMs = waitMs;
+      if (reason !== null) {
+        const effect = when === 'after' ? '. The upgrade has stopped here' : '';
+        throw upgradeStopped(`${id}: ${reason}${effect}`, `See baton doctor ${id}.`);
+      }
       return (await admin.lease.read(id))?.holder;
     },
-    chooseStandby: (holder) => chooseStandby(admin, config, holder),
+    awaitStandbys: (holder) => awaitStandbys(admin, config, holder),
+    findOrigin: (reason) => findOrigin(admin, config, reason),
     inspect: async (node) => {
       const installed = await runStep(
         admin,
@@ -182,8 +175,8 @@ export const createRollActions = (
         client: client && installed.clientVersion,
       };
     },
-    upgrade: (node, role) =>
-      runStep(admin, `${entryLabel({ config, node })}: upgrading`, async () => {
+    upgrade: (node, role, position) =>
+      runStep(admin, `${entryLabel({ config, node })}: upgrading (${position})`, async () => {
         const stop = role === 'holder' ? 'yes' : 'no';
         const installed = await inspect(node);
         if (isGuardDue(installed)) {
@@ -208,22 +201,5 @@ export const createRollActions = (
           },
         );
       }),
-    moveTo: async ({ name }) => {
-      const { exitCode, json } = await runStep(admin, `${id}: planned move to ${name}`, () =>
-        failover(admin, id, {
-          kind: 'switchover',
-          to: name,
-          reason: `Upgrade with Baton ${admin.ejected.build}`,
-          wait: true,
-        }),
-      );
-      if (exitCode !== exitCodes.done) {
-        throw upgradeStopped(
-          config,
-          `the planned move ended as ${String(json['error'])}`,
-          `See why: baton explain ${String(json['execution'])}.`,
-        );
-      }
-    },
   };
 };

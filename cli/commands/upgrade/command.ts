@@ -1,11 +1,11 @@
 import { Option } from 'commander';
-import { type Program, type Run, yes, adminOptions } from '../../operations/action.ts';
+import { collect, type Program, type Run, yes, adminOptions } from '../../operations/action.ts';
 
 export const registerUpgrade = (program: Program, run: Run): void => {
   program
     .command('upgrade [validators...]')
     .description(
-      'deploy the stack, then upgrade the validators one at a time while they sign (administrators only)',
+      'deploy the stack, then upgrade the nodes while their validators sign (administrators only)',
     )
     .addOption(
       new Option(
@@ -13,6 +13,12 @@ export const registerUpgrade = (program: Program, run: Run): void => {
         'run the new Lambda functions for the named validators only',
       ).conflicts('skipStack'),
     )
+    .option(
+      '--label <key=value>',
+      'validators that have a node with this label; may be repeated',
+      collect,
+    )
+    .option('--move-back', 'afterwards, move each key back to the node that it began on')
     .option('--skip-stack', 'do not deploy the home stack')
     .option(
       '--client-path <path>',

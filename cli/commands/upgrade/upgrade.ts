@@ -1,8 +1,11 @@
 import { join, relative } from 'node:path';
+import { upgradeReasonPrefix } from '../../../core/compat/legacy-text.ts';
 import { chainLabel } from '../../../core/config/config.ts';
 import { notEnrolledError } from '../../../core/config/monitored.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseDuration } from '../../../core/failover/limits/pause.ts';
+import { endWithPeriod, formatList, formatNext } from '../../../core/format.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { canaryWatcher, homeVantage } from '../../../core/watch/shard.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import { listWithNodes } from '../../../functions/queries/monitored.ts';
@@ -19,9 +22,11 @@ import { migrateGuardFiles } from '../../operations/nodes/migrate-files.ts';
 import { deploySite, describeSite, listSites } from '../../operations/nodes/sites.ts';
 import { setupFailed, pollUntil, runStep } from '../../operations/nodes/step.ts';
 import type { CommandResult } from '../../io/output.ts';
+import { selectValidators } from '../../operations/select-validators.ts';
 import { createRollActions } from './actions.ts';
 import { type ClientOptions, parseClientTarget } from './client.ts';
-import { roll, type RollResult, type RollOptions } from './roll.ts';
+import { createMover } from './moves.ts';
+import { roll, upgradeStopped, type RollResult, type RollOptions } from './roll.ts';
 import { keepFullMonitoring } from './keep-monitoring.ts';
 import { canaryParameter, upgradeStack } from './stack.ts';
 import type { upgradeJson } from './json.ts';
@@ -31,6 +36,7 @@ export interface UpgradeOptions extends AdminOptions, ClientOptions, RollOptions
   readonly canary?: boolean;
   readonly skipStack?: boolean;
   readonly wait: string;
+  readonly label?: readonly string[];
 }
 
 const maxConcurrency = 20;
@@ -47,6 +53,16 @@ const loadConfigs = async (context: Context, names: readonly string[]): Promise<
 const describeRoll = ({ config: { id, custody }, isPrepared }: NodesConfig): string => {
   if (isPrepared) return `${id}: its guards only; it keeps signing with its own key`;
   return `${id}: ${custody === 'gate' ? 'one member after another' : 'standbys, a planned move, the last node'}`;
+};
+
+const describeMoves = (configs: readonly NodesConfig[], { moveBack }: RollOptions): string[] => {
+  const isMoving = ({ config, isPrepared }: NodesConfig): boolean =>
+    !isPrepared && config.custody === 'release' && config.nodes.length > 1;
+  if (!configs.some(isMoving)) return [];
+  const end = moveBack
+    ? 'A second one brings the keys back'
+    : 'The keys then stay on their new nodes';
+  return [`Once all standbys are upgraded, one request for approval covers the moves. ${end}.`];
 };
 
 /** A new client needs a restart, and a prepared validator has no standby to sign meanwhile. */
@@ -102,18 +118,40 @@ const requireNewWatch = async (admin: Admin): Promise<void> => {
 const formatResult = ({ validator, upgraded, movedTo }: RollResult): string =>
   `${validator}: ${upgraded.length === 0 ? 'up to date' : `upgraded ${upgraded.join(', ')}`}${movedTo === null ? '' : `; ${movedTo} signs now`}.`;
 
-/**
- * `baton upgrade`: upgrades the stack, the sites, and then one validator at a time. It stops at the
- * first unhealthy validator.
- */
+const splitGuardFiles = async (admin: Admin, validator: ValidatorId): Promise<void> => {
+  // A large fleet takes an hour, during which operators may change it.
+  const { config } = await requireNodesConfig(admin, validator);
+  // Operators keep guards/ in the ejected folder, or where they run their commands.
+  for (const folder of new Set([relative('.', admin.ejected.folder), ''])) {
+    const lines = await migrateGuardFiles(join(folder, 'validators.yaml'), config);
+    for (const line of lines) admin.output.progress(line);
+  }
+};
+
+/** @throws BatonError that names every skipped validator, after the result of each is printed. */
+const requireNoneSkipped = ({ output }: Context, results: readonly RollResult[]): void => {
+  const skipped = results.flatMap((result) => (result.skipped ? [result] : []));
+  const first = skipped[0]?.skipped;
+  if (!first) return;
+  if (results.length === 1) throw first;
+  for (const result of results.filter((one) => !one.skipped)) output.progress(formatResult(result));
+  for (const { skipped: error } of skipped) {
+    if (error) output.progress(`! ${endWithPeriod(error.message)}\n${formatNext(error.fix)}`);
+  }
+  const names = formatList(skipped.map(({ validator }) => validator));
+  throw upgradeStopped(`the upgrade is complete except for ${names}`, 'Fix what is listed above.');
+};
+
+/** `baton upgrade`: upgrades the stack, the sites, and then the nodes. */
 export const upgrade = async (
   context: Context,
-  names: readonly string[],
+  given: readonly string[],
   options: UpgradeOptions,
 ): Promise<CommandResult<typeof upgradeJson>> => {
   const { canary = false, skipStack = false, yes = false } = options;
   const client = parseClientTarget(options);
   const waitMs = parseDuration(options.wait, '--wait');
+  const names = options.label ? await selectValidators(context, 'upgrade', given, options) : given;
   const configs = await loadConfigs(context, names);
   if (
     client &&
@@ -142,6 +180,7 @@ export const upgrade = async (
         ]),
     ...sites.map((site) => describeSite(admin, site)),
     ...configs.map(describeRoll),
+    ...(canary ? [] : describeMoves(configs, options)),
   ];
   for (const line of plan) context.output.progress(`~ ${line}`);
   await requireYes(context, yes, 'Continue?');
@@ -157,24 +196,21 @@ export const upgrade = async (
   requireInstalls(admin);
   for (const site of sites) await deploySite(admin, site);
   if (canary) await requireNewWatch(admin);
-  const validators: RollResult[] = [];
-  for (const {
-    config: { id },
-  } of configs) {
-    // A large fleet takes hours, during which operators may change it.
-    const { config, isPrepared } = await requireNodesConfig(context, id);
-    validators.push(
-      await roll(config, createRollActions(admin, config, { client, waitMs, isPrepared }), options),
-    );
-    // Operators keep guards/ in the ejected folder, or where they run their commands.
-    for (const folder of new Set([relative('.', admin.ejected.folder), ''])) {
-      const lines = await migrateGuardFiles(join(folder, 'validators.yaml'), config);
-      for (const line of lines) context.output.progress(line);
-    }
-  }
+  const subjects = configs.map(({ config, isPrepared }) => ({
+    config,
+    actions: createRollActions(admin, config, { client, waitMs, isPrepared }),
+  }));
+  const reason = `${upgradeReasonPrefix} ${admin.ejected.build}`;
+  const hasCanaries = (admin.stack.parameters[canaryParameter] ?? 'none') !== 'none';
+  const moveAll = createMover(admin, { hasCanaries });
+  const results = await roll(subjects, { moveAll, reason }, options);
+  const complete = results.filter(({ skipped }) => skipped === null);
+  for (const { validator } of complete) await splitGuardFiles(admin, validator);
+  requireNoneSkipped(context, results);
+  const validators = complete.map(({ skipped: _skipped, ...result }) => result);
   return {
     lines: [
-      ...validators.map(formatResult),
+      ...results.map(formatResult),
       canary ? 'All other validators keep the stable functions.' : 'The upgrade is done.',
     ],
     next: canary ? { action: 'baton upgrade', qualifier: 'when you trust the canaries' } : null,

@@ -1,5 +1,6 @@
 import { describePolicies } from '../../../core/approvals/missing.ts';
 import type { MoveProgress } from '../../../core/drain/moves.ts';
+import { isUpgradeList } from '../../../core/compat/legacy-text.ts';
 import { formatMachineNames } from '../../../core/drain/record.ts';
 import type { BatchMove } from '../../../core/failover/requests/batch.ts';
 import { maySelfApprove } from '../../../core/safety/approval.ts';
@@ -42,11 +43,14 @@ export const formatMoveTable = (moves: readonly TableMove[], getName: NodeNamer)
 export const formatObstacles = (obstacles: readonly Obstacle[]): string[] =>
   obstacles.flatMap(({ message, next }) => [`  ${message}`, formatNext(next, { indent: 4 })]);
 
-const formatHeading = ({ kind, machines, moves }: ListPlan): string => {
+const formatHeading = (plan: ListPlan): string => {
+  const { kind, machines, moves } = plan;
   const subject =
     kind === 'drain'
       ? `Drain ${formatList(machines.map(({ name, id }) => `${name} (${id})`))}`
-      : 'Return to the preferred nodes';
+      : isUpgradeList(plan)
+        ? 'Upgrade'
+        : 'Return to the preferred nodes';
   const waves = moves.at(-1)?.wave ?? 0;
   return moves.length === 0
     ? `${subject}: no moves.`

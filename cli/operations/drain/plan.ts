@@ -2,7 +2,7 @@ import { randomHex } from '../../../adapters/os/clock.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { getExcludedNodes, type Drain } from '../../../core/drain/record.ts';
+import { getExcludedNodes, type ListPurpose } from '../../../core/drain/record.ts';
 import { listWaveNumbers } from '../../../core/drain/waves.ts';
 import { createBatch, type Batch, type BatchMove } from '../../../core/failover/requests/batch.ts';
 import {
@@ -35,7 +35,7 @@ export interface ListedMove extends BatchMove {
   readonly missedDuties: string | null;
 }
 
-export interface ListPlan extends Pick<Drain, 'kind' | 'machines'> {
+export interface ListPlan extends ListPurpose {
   /** What the stack will store, given that its parameters are as read. */
   readonly batch: Batch;
   readonly moves: readonly ListedMove[];
@@ -46,7 +46,7 @@ export interface ListPlan extends Pick<Drain, 'kind' | 'machines'> {
   readonly parameters: Readonly<Record<string, string | undefined>> | null;
 }
 
-export interface ListGoal extends Pick<Drain, 'kind' | 'machines' | 'reason'> {
+export interface ListGoal extends ListPurpose {
   readonly goal: MoveGoal;
 }
 
@@ -150,6 +150,7 @@ export const planList = async (
   return {
     kind,
     machines,
+    reason,
     batch,
     moves: batch.moves.map((move, index) => ({
       ...move,

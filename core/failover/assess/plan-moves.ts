@@ -48,6 +48,11 @@ export type MoveGoal = (
       readonly to?: NodeId | undefined;
     }
   | { readonly kind: 'return' }
+  | {
+      readonly kind: 'upgrade';
+      /** The validators to move, each with the nodes that may take it. */
+      readonly targets: ReadonlyMap<ValidatorId, readonly NodeId[]>;
+    }
 ) & {
   /** If set, only these validators are planned. */
   readonly validators?: readonly ValidatorId[] | undefined;
@@ -97,14 +102,27 @@ interface Planner {
   readonly isLeaving: (node: NodeId) => boolean;
 }
 
+const listConsidered = (planner: Planner, config: ValidatorConfig, holder: NodeId): NodeId[] => {
+  const { goal, getMachine, isLeaving } = planner;
+  if (goal.kind === 'return') return listPreferredNodes(config, holder).map(({ id }) => id);
+  const nodes = config.nodes.map(({ id }) => id);
+  if (goal.kind === 'upgrade') {
+    return nodes.filter((id) => id !== holder && goal.targets.get(config.id)?.includes(id));
+  }
+  return nodes
+    .filter((id) => !isLeaving(id))
+    .filter((id) => goal.to === undefined || getMachine(id) === getMachine(goal.to));
+};
+
 /** The node that the validator must leave, or undefined if it can stay. */
-const findSource = ({ goal, isLeaving }: Planner, subject: MoveSubject): NodeId | undefined => {
+const findSource = (planner: Planner, subject: MoveSubject): NodeId | undefined => {
+  const { goal, isLeaving } = planner;
   const { config, lease } = subject;
   if (goal.validators && !goal.validators.includes(config.id)) return undefined;
   const occupied = listOccupiedNodes(config, lease);
-  if (goal.kind !== 'return') return occupied.find(isLeaving);
+  if ('nodes' in goal) return occupied.find(isLeaving);
   const [holder] = config.custody === 'gate' ? [] : occupied;
-  return holder && listPreferredNodes(config, holder).length > 0 ? holder : undefined;
+  return holder && listConsidered(planner, config, holder).length > 0 ? holder : undefined;
 };
 
 /** What keeps the validator from moving to any node. */
@@ -134,17 +152,8 @@ const findObstruction = (subject: MoveSubject, source: NodeId): Obstruction | nu
   return ownKey && { code: 'OwnKey', message: ownKey.sentence, next: ownKey.next };
 };
 
-const listConsidered = (planner: Planner, config: ValidatorConfig, holder: NodeId): NodeId[] => {
-  const { goal, getMachine, isLeaving } = planner;
-  if (goal.kind === 'return') return listPreferredNodes(config, holder).map(({ id }) => id);
-  return config.nodes
-    .map(({ id }) => id)
-    .filter((id) => !isLeaving(id))
-    .filter((id) => goal.to === undefined || getMachine(id) === getMachine(goal.to));
-};
-
 const refuseNoStandby = ({ goal, getMachine }: Planner, { id }: ValidatorConfig): Obstruction => {
-  const to = goal.kind === 'return' ? undefined : goal.to;
+  const to = 'nodes' in goal ? goal.to : undefined;
   return {
     code: 'NoStandby',
     message:
@@ -195,7 +204,7 @@ export const planMoves = (
   drains: PlacementFacts['drains'],
 ): MovePlan => {
   const { getMachine, listHeld } = getFleetOccupancy(fleet);
-  const leaving = new Set(goal.kind === 'return' ? [] : goal.nodes.map(getMachine));
+  const leaving = new Set('nodes' in goal ? goal.nodes.map(getMachine) : []);
   leaving.delete(undefined);
   const isLeaving = (node: NodeId): boolean => leaving.has(getMachine(node));
   const planner = { goal, drains, getMachine, isLeaving };

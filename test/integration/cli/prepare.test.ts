@@ -205,7 +205,7 @@ test('an upgrade needs only live guards, and finds no holder to move from', asyn
   const admin = createTestContext({ progress: () => undefined } as unknown as Output) as Admin;
   const options = { client: undefined, waitMs: 0, isPrepared: true };
   const { requireHealthy } = createRollActions(admin, makeConfig(), options);
-  await expectFailure(requireHealthy, 'UpgradeStopped');
+  await expectFailure(() => requireHealthy('before'), 'UpgradeStopped');
   alive([amber, birch]);
-  expect(await requireHealthy()).toBeUndefined();
+  expect(await requireHealthy('before')).toBeUndefined();
 });
