@@ -52,11 +52,10 @@ export const findHealthProblem = async (
     const report = reports[id];
     const isSuperseded = id === lease?.holder && isHolderSuperseded(reports, id);
     const judged = report && isSuperseded ? { ...report, distress: null } : report;
-    const reason = explainNotReady(
-      { ...state, reports: { ...reports, [id]: judged } },
-      id,
-      moveKinds.none,
-    );
+    const reason = explainNotReady({ ...state, reports: { ...reports, [id]: judged } }, id, {
+      ...moveKinds.none,
+      heedsFaults: true,
+    });
     if (reason !== null) return `${name} is not ready: ${reason}`;
     const mustSign = lease
       ? lease.holder === id
