@@ -19,6 +19,7 @@ import { durationMs } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import type { GateState } from './companions/supervisor.ts';
+import { DeadlineTimer } from './deadline-timer.ts';
 import { Gate } from './gate.ts';
 import { KeptKey } from './kept-key.ts';
 import { KeyFetcher } from './key-fetcher.ts';
@@ -55,6 +56,7 @@ export class Guard {
   readonly #reconciler: Reconciler;
   readonly #opener: Opener;
   readonly #outage: OutageWatch;
+  readonly #deadlineTimer: DeadlineTimer;
   #hold: HoldState;
   #readMs: number | null = null;
   #termToRelinquish: Term | null = null;
@@ -62,12 +64,11 @@ export class Guard {
   #lastReason = '';
   #readFailed = false;
   #isReportingInBackground = false;
-  /** The end of the deadline loop's sleep, and how to end it earlier. */
-  #alarm = { atMs: 0, wake: new AbortController() };
 
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#hold = createHoldState(options.config.node, { relinquished: 0, highestTermSeen: 0 });
+    this.#deadlineTimer = new DeadlineTimer(options.clock, () => this.#getDeadlineSleepMs());
     this.#driver = options.driver(() => this.#maySignNow());
     this.#pacer = new Pacer({
       ...options,
@@ -265,7 +266,7 @@ export class Guard {
 
   async #readLastReport(signal: AbortSignal): Promise<void> {
     this.#inheritTerms(await this.#options.reporter.start(signal));
-    this.#resetAlarm();
+    this.#deadlineTimer.review();
   }
 
   /** The terms that an earlier guard on this node saw and relinquished bind this one too. */
@@ -357,16 +358,11 @@ export class Guard {
   }
 
   async #deadlineLoop(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#options;
-    const onAbort = (): void => this.#alarm.wake.abort();
-    signal.addEventListener('abort', onAbort, { once: true });
+    signal.addEventListener('abort', () => this.#deadlineTimer.wake(), { once: true });
     while (!signal.aborted) {
       this.#enforceDeadline(signal);
       if (!this.#isActionStuck()) this.#options.onCycle?.('gate');
-      const sleepMs = durationMs(this.#getDeadlineSleepMs());
-      const wake = new AbortController();
-      this.#alarm = { atMs: clock.monotonicMs() + sleepMs, wake };
-      await clock.sleep(sleepMs, wake.signal).catch(() => undefined);
+      await this.#deadlineTimer.sleep();
     }
   }
 
@@ -380,12 +376,6 @@ export class Guard {
     const lapseMs = Math.min(deadlineMs ?? 0, reporter.provenUntilMs ?? Infinity);
     const leftMs = Math.max(1, Math.ceil(lapseMs - clock.monotonicMs()));
     return Math.min(leftMs, unit ? suspendCheckMs : maxDeadlineSleepMs);
-  }
-
-  /** A new term or the reply to a report may bring the lapse nearer. */
-  #resetAlarm(): void {
-    const dueMs = this.#options.clock.monotonicMs() + this.#getDeadlineSleepMs();
-    if (dueMs + 1 < this.#alarm.atMs) this.#alarm.wake.abort();
   }
 
   /** An action that hangs blocks all later ones, including a demotion. */
@@ -424,7 +414,7 @@ export class Guard {
       this.#termToRelinquish = step.relinquish;
     }
     this.#reconciler.reconcile(signal);
-    this.#resetAlarm();
+    this.#deadlineTimer.review();
   }
 
   async #perform(action: TermAction, signal: AbortSignal): Promise<void> {
@@ -497,7 +487,7 @@ export class Guard {
     try {
       await reporter.write({ ...changes, ...ceiling?.reportFields, floor, signing }, signal);
     } finally {
-      this.#resetAlarm();
+      this.#deadlineTimer.review();
     }
     ceiling?.acknowledged();
     this.#inheritTerms(reporter.lastReport);

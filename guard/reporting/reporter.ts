@@ -368,10 +368,11 @@ export class Reporter {
       await this.#onWriteRefused(reply.found);
       return;
     }
+    // First, so that no loop acts on this report before its caller has seen it.
+    await memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
     this.#state = onAcknowledged(this.#state, next, { ...this.#writerTiming, sentMs });
     this.#adoptedTerm = null;
     if (takeover) this.#promises = assumePromisesAtStart(takeover, clock.monotonicMs());
-    await memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
     void this.#home?.commit();
     // A rival named in a restored table is out of date, and so is the wait that has just ended.
     const { rival } = reply;
