@@ -156,7 +156,7 @@ test.each([
   withSecondGuard({}, async (harness) => {
     const stored = harness.stored!;
     const { writer = '', sequence } = stored;
-    harness.memory.save({ writer, acked: sequence, sent: sequence + 1 });
+    await harness.memory.save({ writer, acked: sequence, sent: sequence + 1 });
     harness.writable = false;
     await harness.during(5_000);
     const after = sequence + reportsBetween;

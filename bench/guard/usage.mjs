@@ -21,6 +21,6 @@ if (syncMs > 0) {
   };
   fs.fsyncSync = slowDown(fsyncSync);
   fs.fdatasyncSync = slowDown(fdatasyncSync);
-  fs.fsync = (fd, done) => setTimeout(fsync, syncMs, fd, done);
+  fs.fsync = (fd, done) => setTimeout(() => fsync(fd, done), syncMs);
   syncBuiltinESMExports();
 }

@@ -29,17 +29,20 @@ const findUndoneSetting = ({ state, loaded, layout }: Inventory): Obstacle | und
 
 const look = async (machine: NodeMachine): Promise<Sight> => {
   const { config, clock, run } = machine;
-  const { signerLink, readProgress } = getHandOverRules(config.chain);
+  const rules = getHandOverRules(config.chain);
+  const { signerLink } = rules;
   const inventory = await takeInventory(machine);
   const { context } = inventory;
   const undone = findUndoneSetting(inventory);
   if (undone) return undone;
   if (!signerLink) return context.launch.running.length > 0 ? 'running' : 'down';
   const chain = signerLink.completeChain(context);
-  const responds = await readProgress({ ...config, chain }, run, clock.timeout(requestMs)).then(
-    () => true,
-    () => false,
-  );
+  const responds = await rules
+    .readProgress({ ...config, chain }, run, clock.timeout(requestMs))
+    .then(
+      () => true,
+      () => false,
+    );
   // A node listens for its signer before it serves its RPC.
   if (await signerLink.listensForGuard(context)) return 'guarded';
   if (!responds) return 'down';

@@ -45,12 +45,9 @@ export const formatObstacles = (obstacles: readonly Obstacle[]): string[] =>
 
 const formatHeading = (plan: ListPlan): string => {
   const { kind, machines, moves } = plan;
-  const subject =
-    kind === 'drain'
-      ? `Drain ${formatList(machines.map(({ name, id }) => `${name} (${id})`))}`
-      : isUpgradeList(plan)
-        ? 'Upgrade'
-        : 'Return to the preferred nodes';
+  const names = formatList(machines.map(({ name, id }) => `${name} (${id})`));
+  const purpose = isUpgradeList(plan) ? 'Upgrade' : 'Return to the preferred nodes';
+  const subject = kind === 'drain' ? `Drain ${names}` : purpose;
   const waves = moves.at(-1)?.wave ?? 0;
   return moves.length === 0
     ? `${subject}: no moves.`

@@ -543,12 +543,12 @@ describe('a validator that misses proposals', () => {
   const watchTurns = async (turns: string, movedAtMinute?: number) => {
     const stack = new WatchedStack();
     await stack.add(hub);
-    const { probe } = stack.chains;
+    const { chains } = stack;
     let duties: DutyResult[] = [];
     stack.chains = {
-      ...stack.chains,
+      ...chains,
       probe: async (...args) => {
-        const reading = await probe(...args);
+        const reading = await chains.probe(...args);
         return { ...reading, result: { ...reading.result, duties } };
       },
     };
