@@ -191,10 +191,11 @@ export class HealthMonitor {
     });
   }
 
+  /** Only for a streak of missed proposals, because the move itself may have cost a single one. */
   async #namePrecedingMoves(): Promise<void> {
     const { clock, readLastMove } = this.#deps;
-    const isNew = ({ type, notified }: TrackedCondition): boolean =>
-      type === 'MissedProposal' && notified === undefined;
+    const isNew = ({ isVoting, notified }: TrackedCondition): boolean =>
+      isVoting === true && notified === undefined;
     for (const { config, condition } of listUnreported(this.list(), clock.epochMs())) {
       const move = isNew(condition) && (await readLastMove?.(config.id));
       if (!move) continue;
