@@ -5,6 +5,7 @@ import {
 } from '../../core/failover/assess/assess.ts';
 import { assessListedMove } from '../../core/failover/assess/assess-listed.ts';
 import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
+import { refuseRunningClaim } from '../../core/failover/assess/check-result.ts';
 import { hashPlanBasis, createAttempt } from '../../core/failover/attempts.ts';
 import { findUnsettledMove } from '../../core/failover/assess/unsettled.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
@@ -38,6 +39,26 @@ const assessInBatch = async (
   return assessListedMove(state, stored);
 };
 
+/**
+ * Another execution may take a term while this one waits for reports. Its fence then makes the
+ * holder look unready, which is no fault to page for.
+ */
+const explainOvertaken = async (
+  refused: Extract<Assessment, { decision: 'refused' }>,
+  { config, lease, reports }: AssessInput,
+  deps: Pick<Deps, 'lease'>,
+  signal: AbortSignal,
+): Promise<Assessment> => {
+  const term = lease?.term ?? Infinity;
+  const hasSeenNewerTerm = Object.values(reports).some((report) => (report?.floor ?? 0) > term);
+  if (refused.code !== 'CandidateNotReady' || !hasSeenNewerTerm) return refused;
+  const current = await deps.lease
+    .read(config.id, signal)
+    .catch(logAndReturn('Reading the lease again', undefined));
+  const isMoving = current !== undefined && current.term > term && current.phase !== 'HELD';
+  return isMoving ? { ...refused, ...refuseRunningClaim(current) } : refused;
+};
+
 /** Lets core decide, and applies the hourly limit. A refusal is a result, not an error. */
 const decide = async (
   state: AssessInput,
@@ -66,7 +87,7 @@ const decide = async (
   const startRequest = { config, execution: request.execution, cause: request.cause };
   if (assessment.decision === 'refused') {
     await releaseLimitSlot(deps, startRequest, assessment.code, signal);
-    return assessment;
+    return explainOvertaken(assessment, state, deps, signal);
   }
   // The execution that began the move has been counted.
   if (assessment.plan.resumes) return assessment;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../../config/config.ts';
 import { nodeId } from '../../safety/ids.ts';
+import type { Lease } from '../../safety/lease.ts';
 import { toOneLine } from '../../safety/text.ts';
 import type { Override } from '../plan.ts';
 import type { RefusalCode } from './assess-input.ts';
@@ -85,3 +86,10 @@ export const askInstead = (
   result.refusal && policy.approvers.length > 0
     ? { precondition: { ...result.precondition, verdict: 'asks' }, refusal: null, override }
     : result;
+
+export const refuseRunningClaim = ({ term, claim }: Pick<Lease, 'term' | 'claim'>): Refusal =>
+  refuse(
+    'ClaimRunning',
+    `A failover is already running in term ${term}: ${claim}.`,
+    `baton explain ${claim}`,
+  );

@@ -13,6 +13,7 @@ import {
   type PreconditionResult,
   type Precondition,
   type Refusal,
+  refuseRunningClaim,
 } from './check-result.ts';
 import { needsSettling } from './unsettled.ts';
 import { endWithPeriod } from '../../format.ts';
@@ -187,17 +188,12 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
     `The policy of ${config.id} is watch, so Baton only sends alerts.`,
     `baton failover ${config.id}`,
   );
-  const claimRefusal = refuse(
-    'ClaimRunning',
-    `A failover is already running in term ${lease.term}: ${lease.claim}.`,
-    `baton explain ${lease.claim}`,
-  );
   const ended = refuse(
     'NeedsOperator',
     `An operator is ending the lease of ${config.id}, or has ended it.`,
     `baton status ${config.id}`,
   );
-  const running = lease.phase !== 'HELD' && input.claimRunning ? claimRefusal : null;
+  const running = lease.phase !== 'HELD' && input.claimRunning ? refuseRunningClaim(lease) : null;
   const isEnding = lease.claim === endClaim && !isManual;
   const resumes = isInterrupted(input, lease);
   const tableProblem = input.here?.problem;
