@@ -106,13 +106,30 @@ const explainStuck = (deployment: Deployment): string => {
   return `no recovery: ${maxRecoveryMs / 60_000} minutes after the faults ended, ${id} still needs an operator${cause}`;
 };
 
+/**
+ * A daemon of kind `systemd` names no key. If its probes follow another validator that signs, and its
+ * own holder signs too, nothing that Baton can read shows a fault.
+ */
+const looksHealthy = (deployment: Deployment): boolean => {
+  const { config, lease, machines, chain, publicKey } = deployment;
+  return (
+    config.chain.kind === 'systemd' &&
+    findExemption(deployment) === 'wrongKey' &&
+    machines.get(lease.holder)?.canSign() === true &&
+    [0, 1, 2].some((age) => chain.getSigner(chain.head - age, publicKey) !== undefined)
+  );
+};
+
 /** The survey is costly, so it runs only while a page is missing. */
 const requirePages = async (run: LivenessRun, exempt: ReadonlySet<string>): Promise<void> => {
   const { scheduler, checker } = run;
   const startMs = scheduler.nowMs;
   const isUnsafe = (): boolean => checker.isUnsafe;
   const isUnreported = (deployment: Deployment): boolean =>
-    exempt.has(deployment.name) && !isRecovered(deployment) && !isOperatorCalled(deployment);
+    exempt.has(deployment.name) &&
+    !isRecovered(deployment) &&
+    !looksHealthy(deployment) &&
+    !isOperatorCalled(deployment);
   for (let elapsedMs = 0; !isUnsafe(); elapsedMs += pollMs) {
     const unreported = run.inspect().filter(isUnreported);
     const [first] = unreported;
