@@ -346,7 +346,8 @@ export const planHandOver = async (
   }
   const isEnrolled = lease !== undefined && !isEnded(lease);
   const takeKey = await planTakingKey(machine, inventory, options);
-  await checkFirstRun(machine, inventory);
+  // Nothing may keep a standby from giving up a key of its own.
+  if (!isEnrolled || lease.holder === config.node) await checkFirstRun(machine, inventory);
   return { search, isEnrolled, takeKey };
 };
 
