@@ -1,3 +1,4 @@
+import { poll } from '../../../adapters/aws/poll.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { findAwaitedProof, type Observed } from '../../../core/failover/readiness/observations.ts';
@@ -5,9 +6,9 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { readGuardFacts } from '../../../functions/queries/guard-facts.ts';
 import { readReports } from '../../../functions/queries/reports.ts';
 import type { Context } from '../context.ts';
-import { pollUntil } from '../nodes/step.ts';
 
 const readMs = durationMs(10_000);
+const everyMs = durationMs(1_000);
 /** An Ethereum key has one duty in an epoch of 6.4 minutes. */
 const maxWaitMs = { ethereum: 480_000, other: 60_000 };
 
@@ -36,7 +37,9 @@ export const awaitProofs = async (
     return wait;
   };
   const limitMs = maxWaitMs[config.chain.kind === 'ethereum' ? 'ethereum' : 'other'];
-  await pollUntil(context, limitMs, findWait, (wait) => wait === undefined).catch(
-    logAndReturn("Reading the guards' facts", undefined),
-  );
+  await poll(
+    { clock: context.clock, limitMs, everyMs },
+    findWait,
+    (wait) => wait === undefined,
+  ).catch(logAndReturn("Reading the guards' facts", undefined));
 };
