@@ -1,9 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { systemClock } from '../../../../adapters/os/clock.ts';
 import { BulkQueue } from './bulk-queue.ts';
 
 const create = () => {
-  const queue = new BulkQueue();
+  const queue = new BulkQueue(systemClock);
   const signed: string[] = [];
   const request = (type: string, count = 1) =>
     Promise.all(

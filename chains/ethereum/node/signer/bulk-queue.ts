@@ -1,3 +1,4 @@
+import { durationMs, type Clock } from '../../../../core/safety/time.ts';
 import type { SigningRequest } from './duties.ts';
 
 /**
@@ -14,10 +15,15 @@ const bulkTypes: readonly (readonly SigningRequest['type'][])[] = [
 const maxPauseMs = 250;
 
 export class BulkQueue {
+  readonly #clock: Pick<Clock, 'sleep'>;
   readonly #waiting = bulkTypes.map((): (() => void)[] => []);
   #isRunning = false;
   #admissions = 0;
   #pauseLeftMs = maxPauseMs;
+
+  constructor(clock: Pick<Clock, 'sleep'>) {
+    this.#clock = clock;
+  }
 
   /** A new connection may bring a vote, and finding its user takes many turns. */
   pauseFor<T>(admission: Promise<T>): Promise<T> {
@@ -42,7 +48,7 @@ export class BulkQueue {
       this.#pauseLeftMs = maxPauseMs;
     } else if (this.#admissions > 0 && this.#pauseLeftMs > 0) {
       this.#pauseLeftMs -= 1;
-      setTimeout(this.#takeTurn, 1);
+      void this.#clock.sleep(durationMs(1)).then(this.#takeTurn);
     } else {
       this.#pauseLeftMs = Math.min(maxPauseMs, this.#pauseLeftMs + 1);
       queue.shift()?.();

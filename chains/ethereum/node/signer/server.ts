@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { systemClock } from '../../../../adapters/os/clock.ts';
 import { logFailure } from '../../../../adapters/os/failure-log.ts';
 import { BulkQueue } from './bulk-queue.ts';
 import type { BlsOutcome } from './signer.ts';
@@ -105,7 +106,7 @@ export const serveSigner = async (options: {
   port: number;
   signal: AbortSignal;
 }): Promise<{ port: number; ended: Promise<void> }> => {
-  const bulk = new BulkQueue();
+  const bulk = new BulkQueue(systemClock);
   const server: Server = createServer(
     {
       headersTimeout: headersTimeoutMs,

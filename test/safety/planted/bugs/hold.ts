@@ -97,8 +97,8 @@ export const holdBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/sole-writer.ts',
-        '(!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)))',
-        '(timed || !timed)',
+        'nowMs < (getProofEndMs(state, timing) ?? Infinity)',
+        'nowMs < Infinity',
       ),
     ],
     catchers: [quick('clone')],

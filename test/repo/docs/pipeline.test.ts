@@ -11,10 +11,10 @@ import { World } from '../../safety/sim/world.ts';
 import { makeKeyFromSeed, yaml } from '../../support/core.ts';
 import { Guide } from '../../support/guide.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
-import { evaluateAccess } from './ask.ts';
-import { buildContext } from './operators.ts';
-import { toAccessRequests } from './requests.ts';
-import { account, file, resolveStack, type Policy } from './stack.ts';
+import { evaluateAccess } from '../../infra/iam/ask.ts';
+import { buildContext } from '../../infra/iam/operators.ts';
+import { toAccessRequests } from '../../infra/iam/requests.ts';
+import { account, file, resolveStack, type Policy } from '../../infra/iam/stack.ts';
 
 /** The manual's policy for a pipeline, against the calls of `baton plan`. */
 
