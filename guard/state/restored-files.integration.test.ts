@@ -5,7 +5,7 @@ import { nodeRecords } from '../../adapters/aws/stores/node-records.ts';
 import { parseNode } from '../../chains/cometbft/config.ts';
 import { CometbftDriver } from '../../chains/cometbft/node/driver.ts';
 import { Signer, type SignOutcome } from '../../chains/cometbft/node/privval/signer.ts';
-import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
+import { StateFile, realDisk } from '../../chains/shared/signer/watermark-file.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { MemoryTable } from '../../test/support/memory-table.ts';
@@ -62,7 +62,8 @@ const runGuard = async (
     config,
     clock,
     writer: String(runs).padStart(32, '0'),
-    memory: new WriterFile({ stateDir: dir, place: 'this boot' }),
+    // An injected disk is written at once. The virtual clock would not wait for another thread.
+    memory: new WriterFile({ stateDir: dir, place: 'this boot', disk: realDisk }),
     deleteWatermark: () => {
       state.remove();
     },

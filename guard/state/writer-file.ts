@@ -72,6 +72,7 @@ export class WriterFile implements WriterStore {
   readonly statedEnded: string | null;
   readonly #stateDir: string;
   readonly #disk: Disk;
+  readonly #syncsInBackground: boolean;
   #records: WriterRecords;
 
   constructor(options: {
@@ -84,6 +85,7 @@ export class WriterFile implements WriterStore {
     this.boot = options.boot ?? null;
     this.#stateDir = options.stateDir;
     this.#disk = options.disk ?? realDisk;
+    this.#syncsInBackground = options.disk === undefined;
     this.#disk.mkdirSync(options.stateDir, { recursive: true, mode: 0o700 });
     // A record that falls behind the reports would make this disk look like an old copy.
     fillReserve(options.stateDir, this.#disk);
@@ -148,7 +150,7 @@ export class WriterFile implements WriterStore {
   async save(progress: WriterProgress): Promise<void> {
     const last = { ...progress, place: this.place ?? '' };
     this.#records = { ...this.#records, last };
-    if (this.#disk === realDisk) {
+    if (this.#syncsInBackground) {
       try {
         return await replaceInBackground(this.#toReplacement('writer.json', last));
       } catch {

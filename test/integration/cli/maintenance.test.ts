@@ -190,7 +190,14 @@ test('nodes that two validators share through an anchor are written once, and ne
     'shared.yaml',
     stringify({ version: 1, validators }).replace('ACCOUNT', '012345678901 # ours'),
   );
-  await expectFailure(() => chooseNodes(['birch'], { file: path }), 'InputInvalid');
+  expect(await chooseNodes(['birch'], { file: path })).toHaveLength(2);
+  const moved = nodes.map((node) => ({
+    name: node.name,
+    id: node.name === 'birch' ? amber : birch,
+  }));
+  const mixed = stringify({ version: 1, validators: [{ ...validators[0], nodes: moved }, item] });
+  const options = { file: file('mixed.yaml', mixed) };
+  await expectFailure(() => chooseNodes(['birch'], options), 'InputInvalid');
   await writeField(path, await findEntry(path, 'birch'), 'id', birch);
   expect(await dropEntry(path, await findEntry(path, 'birch'), 'amber')).toBe(false);
   const [first, second] = [{ node: { account: '012345678901' } }, { node: { id: birch } }];

@@ -49,6 +49,8 @@ export class Node {
     this.folder = new NodeFolder(tempDirForTest('node-'), (restarts) => this.#stop(restarts));
     this.machine = stack.addMachine(this.#files, node);
     this.machine.guardMasked = true;
+    // The command installs its own release.
+    this.machine.hasOldGuard = false;
     if (node.name === config.holder) {
       writeFileSync(this.folder.keyFile, firstKey.text);
       this.machine.ownKey = new OwnKey(firstKey.publicKey, at(90, 0, 3));
