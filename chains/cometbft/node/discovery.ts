@@ -1,8 +1,9 @@
 import { basename, dirname } from 'node:path';
 import { listClientFolder } from '../../../adapters/os/client-files.ts';
 import type { DiscoverClient } from '../../interface/node/discovery.ts';
+import { findNetworkBeside } from '../../shared/node/genesis.ts';
 import { findLocalUrl } from '../../shared/node/local-url.ts';
-import { findNetworkBeside, listLoadedKeys, readPublicKey } from './layout.ts';
+import { listLoadedKeys, readPublicKey } from './layout.ts';
 import {
   findNodeHome,
   findOverride,

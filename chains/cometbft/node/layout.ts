@@ -8,7 +8,7 @@ import { tryParseJson } from '../../../core/parse.ts';
 import type { Obstacle, Outsider } from '../../interface/node/launch.ts';
 import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
 import { refuse } from '../../interface/node/transfer.ts';
-import { findOtherNetwork } from '../../shared/node/genesis.ts';
+import { findNetworkBeside } from '../../shared/node/genesis.ts';
 import { checkDoubleSignHeight } from './double-sign-check.ts';
 import { parseNode, type CometbftNode } from '../config.ts';
 import {
@@ -68,10 +68,6 @@ export const isNode = (program: Outsider): boolean => {
 
 export const listLoadedKeys = (home: NodeHome | null): string[] =>
   home?.signerAddress === '' ? [home.keyFile] : [];
-
-/** @param file any file in the node's config folder. */
-export const findNetworkBeside = (file: string, chainId: string | undefined): string | undefined =>
-  findOtherNetwork(join(dirname(file), 'genesis.json'), chainId);
 
 const describeOtherSigner = (home: NodeHome, socket: string): Obstacle => {
   const override = home.isOverridden ? ", and remove the unit's flag or variable for it" : '';

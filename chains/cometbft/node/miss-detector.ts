@@ -13,7 +13,7 @@ const minMisses = 3;
 const maxMisses = 20;
 const thresholdResetMs = 3_600_000;
 
-interface MissDetectorOptions {
+export interface MissDetectorOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly rpc: string;
   readonly fetchJson: typeof getJson;

@@ -1,9 +1,7 @@
 import type { PublishFacts } from '../../../core/guard/facts.ts';
-import type { Clock } from '../../../core/safety/time.ts';
 import type { Health } from '../../interface/node/driver.ts';
-import type { getJson } from '../../shared/rpc/http.ts';
 import { DutyRequests } from '../../shared/signer/duty-requests.ts';
-import { MissDetector } from './miss-detector.ts';
+import { MissDetector, type MissDetectorOptions } from './miss-detector.ts';
 
 /**
  * Compares the node's requests with the commits that it has. A commit with the validator's vote
@@ -14,12 +12,7 @@ const maxUnrequestedBlocks = 10;
 /** Longer than a block on any network. */
 const quietMs = 30_000;
 
-interface VoteWatchOptions {
-  readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly rpc: string;
-  readonly fetchJson: typeof getJson;
-  /** The validator's address, in upper-case hex. */
-  readonly address: string;
+interface VoteWatchOptions extends MissDetectorOptions {
   readonly publishFacts?: PublishFacts | undefined;
 }
 

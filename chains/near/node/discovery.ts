@@ -4,10 +4,11 @@ import { tryParseJson } from '../../../core/parse.ts';
 import type { DiscoverClient } from '../../interface/node/discovery.ts';
 import { listFlagValues } from '../../interface/node/launch.ts';
 import { getProgramName, readKeyCandidate } from '../../shared/node/client-search.ts';
+import { findNetworkBeside } from '../../shared/node/genesis.ts';
 import { findLocalUrl } from '../../shared/node/local-url.ts';
 import { keyFile } from '../keys/own-key.ts';
 import { parseSettings } from './config-file.ts';
-import { findHomePath, findNetworkBeside, isNeard, readHome, readRunningKey } from './layout.ts';
+import { findHomePath, isNeard, readHome, readRunningKey } from './layout.ts';
 
 const rpcSettings = z.object({ rpc: z.object({ addr: z.string() }) });
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import * as z from 'zod';
 import { isSameFile, readClientFile } from '../../../adapters/os/client-files.ts';
 import { tryParseJson } from '../../../core/parse.ts';
@@ -10,7 +10,7 @@ import {
   listJsonFiles,
   readKeyCandidate,
 } from '../../shared/node/client-search.ts';
-import { findOtherNetwork, readChainId } from '../../shared/node/genesis.ts';
+import { findNetworkBeside, readChainId } from '../../shared/node/genesis.ts';
 import { getJson } from '../../shared/rpc/http.ts';
 import { listFlagValues, type Invocation, type Obstacle } from '../../interface/node/launch.ts';
 import type { InspectLayout, LayoutContext } from '../../interface/node/layout.ts';
@@ -53,10 +53,6 @@ export const readHome = (folder: string, locate: (path: string) => string[]): Ho
   const keyFiles = isAbsolute(setting) ? locate(setting) : [join(folder, setting)];
   return { folder, configFile, setting, keyFiles };
 };
-
-/** @param file any file in the node's home. */
-export const findNetworkBeside = (file: string, chainId: string | undefined): string | undefined =>
-  findOtherNetwork(join(dirname(file), 'genesis.json'), chainId);
 
 /** As the client sees it. */
 export const findHomePath = (client: Invocation): string =>

@@ -1,3 +1,4 @@
+import { dirname, join } from 'node:path';
 import { readFileStart } from '../../../adapters/os/client-files.ts';
 import { readPath, tryParseAnyJson } from '../../../core/parse.ts';
 import { toOneLine } from '../../../core/safety/text.ts';
@@ -16,11 +17,14 @@ export const readChainId = (genesisFile: string): string | undefined => {
   return typeof found === 'string' ? toOneLine(found) : undefined;
 };
 
-/** One machine may run nodes of several networks. Undefined unless both ids are known, and differ. */
-export const findOtherNetwork = (
-  genesisFile: string,
+/**
+ * One machine may run nodes of several networks. Undefined unless both ids are known, and differ.
+ * @param file any file in the folder of the node's genesis.json.
+ */
+export const findNetworkBeside = (
+  file: string,
   chainId: string | undefined,
 ): string | undefined => {
-  const found = readChainId(genesisFile);
+  const found = readChainId(join(dirname(file), 'genesis.json'));
   return chainId === undefined || found === chainId ? undefined : found;
 };
