@@ -102,9 +102,11 @@ const measure = async (keysPerSet: number): Promise<Usage[]> => {
   return usages;
 };
 
-const [small, large] = [await measure(200), await measure(1_000)];
+const small = await measure(200);
+const large = await measure(1_000);
 const results = commands.map(([command], index) => {
-  const [from, to] = [small[index], large[index]] as [Usage, Usage];
+  const from = small[index] as Usage;
+  const to = large[index] as Usage;
   const compare = (field: keyof Usage): string =>
     `${from[field].toFixed(0)} to ${to[field].toFixed(0)} (${(to[field] / from[field]).toFixed(1)} times)`;
   console.log(

@@ -106,7 +106,8 @@ export const measureBursts = async (site: Site): Promise<BurstResult[]> => {
       await clock.sleep(durationMs(500));
     }
     agent.destroy();
-    const [voteMs, burstMs] = [percentile(times.votes, 0.5), percentile(times.bursts, 0.5)];
+    const voteMs = percentile(times.votes, 0.5);
+    const burstMs = percentile(times.bursts, 0.5);
     results.push({ connections, areNew, voteMs, burstMs });
   }
   await guard.kill();

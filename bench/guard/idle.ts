@@ -18,7 +18,8 @@ export const measureIdle = async (
   folder: string,
   seconds: number,
 ): Promise<{ guardPercent: number; barePercent: number }> => {
-  const [home, bareFolder] = [join(folder, `idle-${process.pid}`), join(folder, 'bare')];
+  const home = join(folder, `idle-${process.pid}`);
+  const bareFolder = join(folder, 'bare');
   for (const path of [home, bareFolder]) mkdirSync(path);
   const socket = new GuardSocket(getSocketPath(home), 'amber');
   const guard = await startGuard(home);

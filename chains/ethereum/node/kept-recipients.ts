@@ -105,7 +105,8 @@ export const checkRecipients: FeeCheck = async (context, { hasOwnKey }) => {
   if (!before && !hasOwnKey) return {};
   const after = predict(context, before?.hidden);
   const fix = explainRecipient(parseNode(config.chain));
-  const [from, to] = [before?.summary, after.summary];
+  const from = before?.summary;
+  const to = after.summary;
   if (from && from.keySet === to?.keySet) {
     const change = describeRecipientChange(from, to);
     if (change === null) return { doubt: before?.doubt };
