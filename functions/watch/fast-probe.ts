@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
@@ -76,10 +77,11 @@ const missedNewestBlock = async (
   return (await chains.hasSignedAbove(config, head - 1, signal)) === false;
 };
 
-const describeHolder = (holderState: HolderHealth, { distress }: NodeReport): string =>
-  holderState === 'silent'
-    ? "The holder's guard did not respond when Baton checked."
-    : `The holder's guard reported ${distress === null ? 'that it is not signing.' : `a fault: ${distress}`}`;
+const describeHolder = (holderState: HolderHealth, { distress }: NodeReport): string => {
+  if (holderState === 'silent') return "The holder's guard did not respond when Baton checked.";
+  if (distress === null) return "The holder's guard reported that it is not signing.";
+  return `The holder's guard reported a fault: ${endWithPeriod(distress)}`;
+};
 
 interface FastProbeOptions {
   readonly validator: ValidatorId;

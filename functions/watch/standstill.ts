@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
@@ -43,7 +44,7 @@ export const trackHolder = (
 /** Explains to operators why the holder is considered down. */
 export const describeDownHolder = ({ report }: HolderStatus): string =>
   report?.distress
-    ? `The guard of the holder reports: ${report.distress}`
+    ? `The guard of the holder reports: ${endWithPeriod(report.distress)}`
     : 'The guard of the holder is silent, or reports that it does not sign.';
 
 /**

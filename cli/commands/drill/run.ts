@@ -1,6 +1,7 @@
 import type { HistoryEvent } from '../../../core/failover/history.ts';
 import { failover } from '../../operations/move/failover.ts';
 import { lowerFloor } from '../../operations/move/lower-floor.ts';
+import type { StepAttempt } from '../../../core/view/failover.ts';
 import { listOperatorSteps } from '../../../core/view/steps.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName } from '../../../core/safety/ids.ts';
@@ -36,6 +37,17 @@ const describeTrigger = (scenario: Scenario): string => {
   if (scenario.byOperator) return 'The operator robin requests a failover';
   if (scenario.fault === 'none') return 'The operator robin requests a switchover';
   return 'Baton detects the missed blocks and starts a failover';
+};
+
+const formatStep = ({ state, sentence, failed }: StepAttempt, { fault }: Scenario): string[] => {
+  // The workflow's own message asks for the repair of a node that ends with the drill.
+  if (state === 'Rejoin' && failed && fault !== 'none') {
+    return [
+      'Rejoin: amber stays in quarantine, as expected after this fault. It gets no key until it is repaired.',
+    ];
+  }
+  const line = `${state}: ${failed ? 'FAILED: ' : ''}${sentence}`;
+  return state === 'Assess' ? line.split(/ (?=Reason: )/) : [line];
 };
 
 class Drill {
@@ -184,13 +196,9 @@ class Drill {
         ({ sentence }) => sentence !== '',
       );
 
-      for (const { state, sentence, failed } of steps.slice(reportedSteps)) {
-        // A node that the scenario has broken is expected to stay in quarantine.
-        const isExpected = state === 'Rejoin' && this.#scenario.fault !== 'none';
-        const line = `${state}: ${failed && !isExpected ? 'FAILED: ' : ''}${sentence}`;
-        for (const part of state === 'Assess' ? line.split(/ (?=Reason: )/) : [line])
-          this.report(part);
-        lastMessage = sentence;
+      for (const step of steps.slice(reportedSteps)) {
+        for (const line of formatStep(step, this.#scenario)) this.report(line);
+        lastMessage = step.sentence;
       }
       reportedSteps = Math.max(reportedSteps, steps.length);
       return events;
