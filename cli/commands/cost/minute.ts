@@ -96,6 +96,15 @@ export const countGuardUnits = (
   };
 };
 
+/** The headers of HTTP, TLS and TCP, and DynamoDB's type names. */
+const responseOverheadBytes = 700;
+
+/** What the polls of one guard download. */
+export const countGuardBytes = (config: ValidatorConfig): number => {
+  const polls = 60_000 / getReadDelayMs(quiet, config.timing);
+  return polls * (countPolledBytes(config, false) + responseOverheadBytes);
+};
+
 /** The validator with the shortest interval sets the pace of Watch. */
 const countRounds = (configs: readonly ValidatorConfig[]): number =>
   60_000 / Math.min(coefficients.round.defaultMs, ...configs.map(({ timing }) => timing.probeMs));

@@ -87,8 +87,12 @@ export const itemizeFenceTests = (hybridNodes: number): Line => ({
   usage: { hybridRunCommand: (hybridNodes * hoursPerMonth) / dailyCheckHours },
 });
 
-export const listNodeOverhead = ({ nodes, policy }: ValidatorConfig): Line[] => {
-  const hybridNodes = nodes.filter(({ id }) => id.startsWith('mi-')).length;
+export const countHybridNodes = ({ nodes }: ValidatorConfig): number =>
+  nodes.filter(({ id }) => id.startsWith('mi-')).length;
+
+export const listNodeOverhead = (config: ValidatorConfig): Line[] => {
+  const { nodes, policy } = config;
+  const hybridNodes = countHybridNodes(config);
   return [
     { what: 'KMS requests for the guards’ table access', usage: countKeyRequests(nodes.length) },
     ...(hybridNodes > 0 && acceptsEvidence(policy, 'stopped')

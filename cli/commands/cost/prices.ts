@@ -18,6 +18,7 @@ export type PriceName =
   | 'traceMillion'
   | 'schedulerMillion'
   | 'natGatewayHour'
+  | 'internetGb'
   | 'publicAddressHour'
   | 't4gSmallHour'
   | 'gp3GbMonth';

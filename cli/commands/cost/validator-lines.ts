@@ -6,8 +6,14 @@ import {
   type ValidatorConfig,
 } from '../../../core/config/config.ts';
 import { pluralize } from '../../../core/format.ts';
-import { countGuardUnits, type ValidatorMinute } from './minute.ts';
-import { hoursPerMonth, listNodeOverhead, toMonthlyMillions } from './overhead.ts';
+import { countGuardBytes, countGuardUnits, type ValidatorMinute } from './minute.ts';
+import {
+  countHybridNodes,
+  hoursPerMonth,
+  listNodeOverhead,
+  minutesPerMonth,
+  toMonthlyMillions,
+} from './overhead.ts';
 import type { Line } from './prices.ts';
 import { itemizeReadiness } from './readiness.ts';
 
@@ -64,6 +70,14 @@ export const findOldGuardLine = (config: MonitoredConfig): Line | null => {
   return extra > 0 ? reads(what, extra) : null;
 };
 
+export const itemizeTraffic = (config: ValidatorConfig, nodes = countHybridNodes(config)): Line => {
+  const gigabytes = (nodes * countGuardBytes(config) * minutesPerMonth) / 1e9;
+  return {
+    what: `traffic to ${pluralize(nodes, 'guard')} outside AWS, ${gigabytes.toFixed(1)} GB`,
+    usage: { internetGb: gigabytes },
+  };
+};
+
 export const listValidatorLines = (
   config: MonitoredConfig,
   { guards, watchReads, healthWrites }: ValidatorMinute,
@@ -79,6 +93,7 @@ export const listValidatorLines = (
     health,
     ...(config.custody === 'release' ? [itemizeReadiness(config)] : []),
     ...listNodeOverhead(config),
+    ...(countHybridNodes(config) > 0 ? [itemizeTraffic(config)] : []),
     ...listArbiterLines(config, blockMs),
   ];
 };

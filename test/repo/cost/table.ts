@@ -22,6 +22,7 @@ import {
   type Line,
 } from '../../../cli/commands/cost/prices.ts';
 import { getMemoryGb, resolveDefaultStack } from '../../../cli/commands/cost/resources.ts';
+import { itemizeTraffic } from '../../../cli/commands/cost/validator-lines.ts';
 import { countMinute } from './idle-minute.ts';
 import { measureCoefficients } from './measure.ts';
 import { buildSampleFleet, buildVariant } from './samples.ts';
@@ -108,6 +109,7 @@ export const formatCostTables = async (rates = coefficients): Promise<string> =>
       natGateways,
       itemizeRelay(resolveDefaultStack({ RelayEnabled: 'true' })),
       { ...itemizeFenceTests(1), what: 'the daily fence test of each node outside EC2' },
+      ...buildSampleFleet(1).map((config) => itemizeTraffic(config, 2)),
       await itemizeConsole(10),
       await itemizeConsole(100),
     ]),
