@@ -23,7 +23,7 @@ export class Operator {
     const { published, scheduler } = year.world;
     for (const { attributes, subject, message } of published.slice(this.#read)) {
       const { cause, severity, over } = attributes;
-      year.log(`  ${subject}`);
+      year.log([`  ${subject}`, ...message.split('\n')].join('\n      '));
       if (cause === undefined || over !== undefined) continue;
       if (!this.#todo.has(cause)) {
         const delayMs = severity === 'critical' ? 0 : year.random.between(hourMs, maxDelayMs);
