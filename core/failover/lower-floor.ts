@@ -63,7 +63,7 @@ const findBlockingVote = (input: LoweringInput): RecordedVote | null => {
       : []),
   ];
   // A record far above the head does not count if the watermark omits it: an operator has set it
-  // aside (docs/operations/on-call.md#chain-events).
+  // aside (docs/runbooks/FailoverFailed.md#a-record-far-above-the-head).
   const maxHeight = Math.max(getHeight(startingWatermark), getHeight(awaited) + maxLeadOverHead);
   let highest: RecordedVote | null = null;
   for (const vote of votes) {

@@ -78,7 +78,7 @@ const isPlausible = (claimed: ClaimedWatermark): boolean =>
 /**
  * The previous term's starting watermark, raised to every vote recorded for the fenced node. This
  * is needed because retaking a term drops the first proof, and the next proof may name an older
- * duty or none. Votes far above the head are ignored, as docs/operations/on-call.md#chain-events describes.
+ * duty or none. Votes far above the head are ignored, as docs/runbooks/FailoverFailed.md#a-record-far-above-the-head describes.
  */
 const raiseToVotes = (
   { config, lease, head }: Pick<ClaimedWatermark, 'config' | 'head'> & { readonly lease: Lease },
@@ -102,10 +102,10 @@ const requireNearHead = (claimed: ClaimedWatermark): void => {
   const { lastDuty, head } = claimed;
   throw new BatonError(
     'WatermarkUnknown',
-    `the fenced node's record ends at ${formatDuty(lastDuty)}, far above the head (${head ?? 'not seen'}): see docs/operations/on-call.md#chain-events`,
+    `the fenced node's record ends at ${formatDuty(lastDuty)}, far above the head (${head ?? 'not seen'}): see docs/runbooks/FailoverFailed.md#a-record-far-above-the-head`,
     {
       field: 'watermark',
-      fix: 'Read docs/operations/on-call.md#chain-events before you fail over again.',
+      fix: 'Read docs/runbooks/FailoverFailed.md#a-record-far-above-the-head before you fail over again.',
     },
   );
 };

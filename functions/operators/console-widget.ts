@@ -49,7 +49,7 @@ export const createWidgetHandler = <
     parseWith(spec.input, event, {
       what: 'parameters of the widget',
       code: 'InputInvalid',
-      fix: 'Correct the parameters of the widget; see docs/operations/on-call.md#the-console.',
+      fix: 'Correct the parameters of the widget; see docs/reference/metrics.md#the-console.',
     });
     return withContract(spec, createAction(context.invokedFunctionArn), deps)(event, context);
   };

@@ -162,13 +162,13 @@ describe('an error is rendered as a page', () => {
       'a parameter that there is not',
       { pages: 'fleet' },
       'InputInvalid',
-      'docs/operations/on-call.md#the-console',
+      'docs/reference/metrics.md#the-console',
     ],
     [
       'a page that there is not',
       { page: 'keys' },
       'InputInvalid',
-      'docs/operations/on-call.md#the-console',
+      'docs/reference/metrics.md#the-console',
     ],
     ['no validator', { page: 'validator' }, 'InputInvalid', 'validator'],
     ['no execution', { page: 'failover' }, 'InputInvalid', 'execution'],
@@ -177,9 +177,9 @@ describe('an error is rendered as a page', () => {
       'markup',
       { page: 'validator', validator: '<script>alert(1)</script>' },
       'InputInvalid',
-      'docs/operations/on-call.md#the-console',
+      'docs/reference/metrics.md#the-console',
     ],
-    ['nothing at all', null, 'InputInvalid', 'docs/operations/on-call.md#the-console'],
+    ['nothing at all', null, 'InputInvalid', 'docs/reference/metrics.md#the-console'],
   ])('%s', async (_, event, code, next) => {
     const text = await show(event);
     expect(getHeadline(text)).toContain(code);

@@ -77,7 +77,7 @@ const raiseToHandOver = async (
         'WatermarkUnknown',
         `the client on ${node.name} has signed far above the head. ${far.sentence}`,
         {
-          fix: `Read docs/operations/on-call.md#chain-events. To go on, copy carried-state.json from that guard's state folder, then: baton seal ${config.id} --key-file FILE --state carried-state.json --replace`,
+          fix: `Read docs/runbooks/FailoverFailed.md#a-record-far-above-the-head. To go on, copy carried-state.json from that guard's state folder, then: baton seal ${config.id} --key-file FILE --state carried-state.json --replace`,
         },
       );
     }
@@ -203,7 +203,7 @@ const checkFinal =
     await accept({
       height: far.height,
       sentence: `Another validator had this key before, and its watermark is far above the head. ${far.sentence}`,
-      fix: 'If the chain has been relaunched since, add --relaunched (docs/operations/on-call.md#the-same-key-on-a-relaunched-chain).',
+      fix: 'If the chain has been relaunched since, add --relaunched (docs/operations/keys.md#the-same-key-on-a-relaunched-chain).',
       outcome: `${config.id} has not got the key.`,
     });
   };

@@ -96,7 +96,9 @@ const show = async (
   return {
     lines: [
       `${config.id}: the arbiter is ${arbiter.phase}; ${formatDuty(arbiter.watermark)}, ${source}`,
-      ...(far ? [`  ${far.sentence} See docs/operations/on-call.md#chain-events.`] : []),
+      ...(far
+        ? [`  ${far.sentence} See docs/runbooks/FailoverFailed.md#a-record-far-above-the-head.`]
+        : []),
       ...nodes.map(
         ({ id, member, report }) => `  ${nodeLabel(config, id)}: ${describeMember(member, report)}`,
       ),

@@ -26,7 +26,7 @@ const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): D
     return diagnose(
       'unchecked',
       message,
-      'If it would, read docs/operations/on-call.md#chain-events first.',
+      'If it would, read docs/guides/cosmos.md#a-validator-that-the-chain-needs first.',
     );
   }
   const power = `It has ${(share * 100).toFixed(1)} % of the voting power`;

@@ -115,8 +115,8 @@ export const checkImportedState = async (
 };
 
 const relaunchFix =
-  'The same key on a relaunched chain needs a new validator id, with its own watermark (docs/operations/on-call.md#chain-events).';
-const upgradePage = 'docs/operations/on-call.md#a-new-chain-id';
+  'The same key on a relaunched chain needs a new validator id, with its own watermark (docs/operations/keys.md#the-same-key-on-a-relaunched-chain).';
+const upgradePage = 'docs/guides/cosmos.md#a-new-chain-id';
 
 /** Guards follow a new chain id at once, so the right time for it is the upgrade's halt. */
 const checkUnseenChain = async (

@@ -17,7 +17,7 @@ import { refuse, type Refusal } from './check-result.ts';
 export const isInterrupted = ({ claimRunning }: AssessInput, lease: Lease): boolean =>
   isMidMove(lease) && !claimRunning;
 
-/** ReleaseKey refuses a proof whose last duty is far above the head (docs/operations/on-call.md#chain-events). */
+/** ReleaseKey refuses a proof whose last duty is far above the head (docs/runbooks/FailoverFailed.md#a-record-far-above-the-head). */
 const hasFarRecord = ({ config, head, duty }: AssessInput, lease: Lease): boolean => {
   const lastDuty = lease.evidence?.watermark;
   if (!lastDuty || !duty || head === null) return false;
@@ -80,7 +80,7 @@ export const findRestriction = (input: AssessInput, lease: Lease): Restriction |
     return {
       allows: () => false,
       refusal: needsOperator(
-        'The record of the fenced node is far above the head of the chain. Read docs/operations/on-call.md#chain-events before you fail over again.',
+        'The record of the fenced node is far above the head of the chain. Read docs/runbooks/FailoverFailed.md#a-record-far-above-the-head before you fail over again.',
       ),
     };
   }

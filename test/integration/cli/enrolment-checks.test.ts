@@ -257,7 +257,9 @@ describe('another chain for an enrolled validator', () => {
     expect(await baton('apply', path, '--yes')).toBe(2);
     expectError({
       field: '--accept-floor',
-      fix: expect.stringContaining('docs/operations/on-call.md#chain-events') as string,
+      fix: expect.stringContaining(
+        'docs/operations/keys.md#the-same-key-on-a-relaunched-chain',
+      ) as string,
     });
     expect((await records().readConfig(hub))?.config.chain).toMatchObject({ chainId: 'hub' });
   });

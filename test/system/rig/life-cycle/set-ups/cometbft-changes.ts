@@ -19,7 +19,7 @@ interface Chain {
 const migrationMs = 10_000;
 const readStatus = `node -e 'fetch("http://127.0.0.1:26657/status").then((reply) => reply.text()).then(console.log)'`;
 
-/** docs/operations/on-call.md#a-new-chain-id */
+/** docs/guides/cosmos.md#a-new-chain-id */
 const changeChainId = async (
   { net, operator, unit, home }: Chain,
   { machines, holder, addFault }: StepSite,
