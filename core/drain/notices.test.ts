@@ -108,7 +108,7 @@ describe('the notice of the end', () => {
   test.each<[DrainEnd['state'], string[], object]>([
     ['safe', [wording('baton next')], over],
     ['blocked', [next], warning],
-    ['stopped', [unsafe, next], warning],
+    ['stopped', [unsafe, next], { ...warning, runbook: 'FailoverFailed' }],
     ['cancelled', [unsafe, next], over],
   ])('of a drain that is %s', (state, lines, rest) => {
     expect(build({ ...endAs(state), started: 1 })).toEqual(
@@ -118,7 +118,7 @@ describe('the notice of the end', () => {
 
   test.each<[DrainEnd['state'], string[], object]>([
     ['done', [next], over],
-    ['stopped', [wording(), next], warning],
+    ['stopped', [wording(), next], { ...warning, runbook: 'FailoverFailed' }],
   ])('of a return that is %s', (state, lines, rest) => {
     expect(build({ ...asReturn, ...endAs(state) }, { isAuto: true })).toEqual(
       notice(wording(), ['What happened.', ...lines], {

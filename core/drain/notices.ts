@@ -138,6 +138,7 @@ export const buildDrainNotice = (options: {
     ...toNotice(describeEnd(drain, end), machines),
     ...thread,
     ...(needsOperator ? { severity: 'warning' } : { over: true }),
+    ...(end.state === 'stopped' && { runbook: 'FailoverFailed' }),
   };
 };
 

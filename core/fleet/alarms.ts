@@ -34,5 +34,8 @@ export const omittedAlarms: Readonly<Record<'essential' | 'full', readonly strin
   full: ['MaintenanceDue'],
 };
 
+/** The one runbook that is not named after an alarm. */
+export const obstacleRunbook = 'CannotFailOver';
+
 /** A fence is overdue this many hours after its last success. */
 export const fenceTestOverdueHours = 26;

@@ -1,3 +1,4 @@
+import { obstacleRunbook } from '../fleet/alarms.ts';
 import type { Severity } from '../health/reading.ts';
 import { dayMs } from '../safety/time.ts';
 import {
@@ -73,7 +74,7 @@ const notice = {
   alert: { afterMs: noticeDelaysMs.survey, repeatMs: dayMs, groupBy: 'subject' },
 } as const;
 
-const toProblemKind = ({ seenBy, runbook = 'StandbyNotReady' }: ObstacleKind): ProblemKind => ({
+const toProblemKind = ({ seenBy, runbook = obstacleRunbook }: ObstacleKind): ProblemKind => ({
   concern: 'not ready to fail over',
   level: 'look',
   severity: 'warning',
@@ -237,7 +238,7 @@ const kinds = {
     concern: 'without a check of its approvers',
     level: 'note',
     severity: 'warning',
-    runbook: 'ApprovalWaiting',
+    runbook: obstacleRunbook,
     alert: { afterMs: noticeDelaysMs.inspection, groupBy: 'code' },
     ignoresPause: true,
     isInspected: true,

@@ -65,6 +65,7 @@ interface OverloadNotice {
   readonly over?: boolean;
   readonly subject: string;
   readonly message: string;
+  readonly runbook?: string;
 }
 
 export const buildOverloadNotice = (vantage: string, over: boolean): OverloadNotice => {
@@ -84,5 +85,6 @@ export const buildOverloadNotice = (vantage: string, over: boolean): OverloadNot
       'Raise the stack parameter WatchMemoryMb or WatchShards now. The next command names the values.',
       'Next: baton doctor',
     ].join('\n'),
+    runbook: 'WatcherSilent',
   };
 };

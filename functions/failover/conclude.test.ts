@@ -60,6 +60,7 @@ test.each([
   expect(await end(world)).toEqual({
     sentence: wording('amber hangs.'),
     who,
+    runbookLine: expect.stringContaining('FailoverFailed.md') as string,
     attributes,
     next: `baton ${command} hub-1`,
   });
@@ -109,6 +110,7 @@ test('says when Baton tries again, and marks a retry that ends like the try befo
   expect(first).toEqual({
     sentence: wording('amber', formatUtc(world.clock.epochMs() + 2_000)),
     who: wording('amber'),
+    runbookLine: expect.stringContaining('FailoverFailed.md') as string,
     next: 'baton apply validators.yaml',
     attributes,
   });

@@ -1,6 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';
 import { getNoticeAttributes } from '../../core/approvals/notice.ts';
+import { formatRunbookLine } from '../../core/approvals/runbook.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { isReportedByDrain } from '../../core/drain/moves.ts';
 import {
@@ -62,7 +63,7 @@ const wasSelfApproved = (
 /** Records how an execution ended, and reports who may sign and which command to run next. */
 export const conclude: Task<
   typeof contract,
-  keyof SnapshotSources | 'notify' | 'limits' | 'metrics'
+  keyof SnapshotSources | 'notify' | 'limits' | 'metrics' | 'runbooks'
 > = async (input, deps, signal) => {
   const { validator, execution, thrown } = input;
   // First, so that the alarm fires even if the table is unreachable.
@@ -127,7 +128,11 @@ export const conclude: Task<
     ? { repeated }
     : await joinIncidentPage(deps, { snapshot, attempt, cause: input.cause, isBack }, signal);
   const address = addressFailure(snapshot, { isBack, isMachineLost: 'incident' in joined });
-  const paging = { ...joined, attributes: getNoticeAttributes(address) };
+  const paging = {
+    ...joined,
+    attributes: getNoticeAttributes(address),
+    runbookLine: formatRunbookLine('FailoverFailed', deps.runbooks),
+  };
   if (isBack) {
     const downtime = end.downMs === null ? {} : { downMs: end.downMs };
     return { sentence: summary, who: signer, next: end.next, ...downtime, ...paging };
@@ -159,4 +164,5 @@ export const handler = createStepHandler({ name: 'Conclude', ...contract }, conc
   notify: make.notify,
   limits: make.limits,
   metrics: make.metrics,
+  runbooks: make.runbooks,
 });

@@ -374,6 +374,8 @@ export const conclude = {
     repeated: z.literal(true).optional(),
     /** Further attributes of the notice, if the workflow sends one. */
     attributes: z.record(z.string(), z.string()).optional(),
+    /** The last line of that notice. */
+    runbookLine: z.string().optional(),
     /** Set if the notice belongs to the page about a lost machine. */
     incident: z
       .strictObject({ page: z.string(), subject: z.string().max(100), intro: sentence })

@@ -54,6 +54,7 @@ export const freezeFleet = async (
       kind: 'trouble',
       subject: `Baton: the fleet is frozen, ${validator} may be slashed`,
       message,
+      runbook: 'TwoSignersSuspected',
       validator,
     },
     signal,

@@ -209,7 +209,9 @@ export const notifyHeldBack = async (
     started,
     max: record?.most ?? started.length,
   });
-  if (!(await deps.notify.send({ kind: 'trouble', subject, message: lines.join('\n') }, signal))) {
+  const runbook = held.by === 'freeze' ? 'NeedsPerson' : 'ValidatorFailing';
+  const message = lines.join('\n');
+  if (!(await deps.notify.send({ kind: 'trouble', subject, message, runbook }, signal))) {
     for (const marked of new Set([scope, fleetScope])) {
       await limits.unmarkNotified(marked, { notification, nowMs }, signal);
     }

@@ -63,7 +63,9 @@ describe('announcing a stop', () => {
     expect(readBreaker.mock.calls).toEqual([[signal]]);
     const subject = wording();
     const message = wording(frozenEffectMessage, 'baton breaker');
-    expect(send.mock.calls).toEqual([[{ kind: 'trouble', subject, message }, signal]]);
+    expect(send.mock.calls).toEqual([
+      [{ kind: 'trouble', subject, message, runbook: 'NeedsPerson' }, signal],
+    ]);
   });
   test.each([
     ['the fleet is not frozen', robin, []],

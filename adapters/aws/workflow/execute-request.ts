@@ -35,7 +35,12 @@ const announceStop = async (
   const message = `${getPrincipalName(by)} stopped all failovers. ${frozenEffectMessage}\nReason: ${stop.what}\nNext: baton breaker`;
   if (
     await notify.send(
-      { kind: 'trouble', subject: 'Baton: an operator stopped all failovers', message },
+      {
+        kind: 'trouble',
+        subject: 'Baton: an operator stopped all failovers',
+        message,
+        runbook: 'NeedsPerson',
+      },
       signal,
     )
   ) {

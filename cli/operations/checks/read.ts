@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { root, runbooksFolder } from '../../../adapters/os/installation.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { obstacleRunbook } from '../../../core/fleet/alarms.ts';
 import type { ClientInfo } from '../../../core/guard/client.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -67,7 +68,8 @@ const compareDocuments = (reader: StackReader, signal: AbortSignal): Promise<Doc
 const listRunbooks = async (): Promise<string[]> =>
   (await readdir(runbooksFolder))
     .filter((file) => file.endsWith('.md') && file !== 'README.md')
-    .map((file) => file.slice(0, -3));
+    .map((file) => file.slice(0, -3))
+    .filter((name) => name !== obstacleRunbook);
 
 export const readDeployed = async (context: Context): Promise<StackFacts> => {
   const signal = context.clock.timeout(readMs);

@@ -86,7 +86,6 @@ export const obstacleKinds = {
   NoApprover: {
     seenBy: 'inspection',
     blocks: false,
-    runbook: 'ApprovalWaiting',
     describe: () => ({
       cause: 'too few approvers are left',
       command: 'baton apply validators.yaml',
@@ -95,6 +94,7 @@ export const obstacleKinds = {
   ClientOutdated: {
     seenBy: 'inspection',
     blocks: false,
+    runbook: 'StandbyNotReady',
     describe: ({ node }) => ({
       cause: `${node} runs an older client than the holder, and needs the same upgrade`,
     }),
@@ -102,6 +102,7 @@ export const obstacleKinds = {
   ClientSetting: {
     seenBy: 'inspection',
     blocks: false,
+    runbook: 'StandbyNotReady',
     describe: ({ node }) => ({ cause: `the client on ${node} is misconfigured` }),
   },
   TableReplaced: {
@@ -161,11 +162,13 @@ export const obstacleKinds = {
   StandbyNotReady: {
     seenBy: 'survey',
     blocks: true,
+    runbook: 'StandbyNotReady',
     describe: ({ node }) => ({ cause: `the standby ${node} is not ready` }),
   },
   MemberNotSigning: {
     seenBy: 'survey',
     blocks: true,
+    runbook: 'StandbyNotReady',
     describe: ({ node }) => ({ cause: `the member ${node} does not sign` }),
   },
   GuardUnarmed: {

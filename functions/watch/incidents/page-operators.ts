@@ -5,6 +5,7 @@ import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { networkLabel } from '../../../core/config/networks.ts';
+import { problemKinds } from '../../../core/problems/kinds.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { formatList } from '../../../core/format.ts';
 import { getScope, nameWithChain } from '../../../core/alerts/scope.ts';
@@ -78,6 +79,12 @@ const describe = async (
   return lines ?? plain;
 };
 
+const runbooks: Readonly<Record<PageReason['state'], string>> = {
+  unobservable: problemKinds.Unobservable.runbook,
+  halted: problemKinds.Halted.runbook,
+  failing: problemKinds.Down.runbook,
+};
+
 const buildSingleNotice = (
   { config, state, outage }: PageReason,
   lines: readonly string[],
@@ -88,6 +95,7 @@ const buildSingleNotice = (
   scope: getScope(config),
   subject: `Baton: ${nameWithChain(config)} is ${state}`,
   message: lines.join('\n'),
+  runbook: runbooks[state],
   validator: config.id,
 });
 
@@ -105,6 +113,7 @@ const buildGroupNotice = (all: Group<PageReason>, lines: readonly string[]): Pag
       ...lines,
       'All of them: baton status',
     ].join('\n'),
+    runbook: runbooks[state],
   };
 };
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { maintenanceAlarms, validatorAlarms } from '../../../core/fleet/alarms.ts';
+import { maintenanceAlarms, obstacleRunbook, validatorAlarms } from '../../../core/fleet/alarms.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { listAlarms, home, homeWith } from './stack.ts';
 
@@ -44,8 +44,8 @@ const findBatonCommands = (text: string): string[] => [
 ];
 
 describe('runbooks', () => {
-  test('every alarm has a runbook, and every runbook has an alarm', () => {
-    expect(runbooks.map(({ id }) => id).sort()).toEqual([...alarms.keys()].sort());
+  test('every alarm has a runbook, and only that of the notices has no alarm', () => {
+    expect(runbooks.map(({ id }) => id).sort()).toEqual([...alarms.keys(), obstacleRunbook].sort());
   });
   test.each(runbooks)('$id: has all sections, in order, and none is empty', ({ id, text }) => {
     expect(text.split('\n')[0]).toBe(`# ${id}`);

@@ -101,6 +101,13 @@ const checkHealthyMonth = ({ published, checker }: World): Record<string, number
   return counts;
 };
 
+/** Whoever is paged must find the steps without knowing the manual. */
+const checkRunbooks = ({ published, checker }: World): void => {
+  for (const { subject, message } of published.filter(isPage)) {
+    if (!/^Runbook: /m.test(message)) checker.violateLiveness(`no runbook is named by ${subject}`);
+  }
+};
+
 /** These back up no message of Baton's: they fire when a function or the topic is out. */
 const heartbeatAlarms = ['WatcherSilent', 'SurveySilent'];
 
@@ -168,6 +175,7 @@ const simulateYear = async (seed: number, random: Prng, folder: string): Promise
     name.startsWith('approval#'),
   );
   await year.runUntil(days * dayMs);
+  checkRunbooks(world);
   const alarms = world.violations.length === 0 && checkAlarms(world, healthyUntilMs);
   const left = world.violations.length === 0 && checkPruned(world, earlyApprovals);
   const { scheduler, violations, published } = world;
