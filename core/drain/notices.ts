@@ -145,7 +145,7 @@ export const buildDrainNotice = (options: {
 export const buildUndoNotice = (drain: Drain, undone: Machines, by: string): Notice => {
   const names = formatMachineNames(undone);
   const lines = [
-    `${getPrincipalName(by)} undid the drain of ${names}. Baton may move validators there again, and has moved none back.`,
+    `${getPrincipalName(by)} undid the drain of ${names}. Baton may move validators there again, unless its nodes were removed. It has moved none back.`,
     'To move them back: baton switchover --preferred',
   ];
   const content = { subject: `no longer drained: ${names}`, lines };

@@ -2,6 +2,7 @@ import { registry } from '../../../chains/registries/chains.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { checkValidator } from '../../../core/config/check.ts';
 import { hasId } from '../../../core/config/draft.ts';
+import { getExcludedNodes } from '../../../core/drain/record.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasSigningKey } from '../../../core/guard/member.ts';
 import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
@@ -11,6 +12,7 @@ import { listPrepared } from '../../../functions/queries/monitored.ts';
 import { readNodesConfig } from '../../../functions/queries/validator.ts';
 import { requireRemovable } from '../../operations/admission/handed-over.ts';
 import { type Context, requireYes } from '../../operations/context.ts';
+import { sendDrainRequest } from '../../operations/drain/request.ts';
 import { endLease } from '../../operations/retire/end-lease.ts';
 import {
   type Admin,
@@ -164,6 +166,13 @@ const fenceRetiredHolder = async (
   }
 };
 
+/** Otherwise Baton would remind operators every day of a machine that they have replaced. */
+const forgetDrain = async (context: Context, node: NodeId): Promise<void> => {
+  const isDrained = node in getExcludedNodes(await context.records.drains.read());
+  if (!isDrained || (await isListed(context, node))) return;
+  await sendDrainRequest(context, { want: 'undo-drain', machines: [node] });
+};
+
 const revokeIdentity = async (admin: Admin, entries: MachineEntries): Promise<void> => {
   const { node } = entries;
   const site = admin.at(node);
@@ -303,6 +312,7 @@ export const removeNodes = async (
         await runStep(admin, `${machineLabel(machine)}: 3/3 removing its role and tag`, () =>
           revokeIdentity(admin, machine),
         );
+        await forgetDrain(admin, node.id);
       }
       for (const entry of own.filter(({ config }) => !emptied.includes(config.id))) {
         lines.push(...(await removeFromFile(admin, entry, options.file)));

@@ -27,6 +27,7 @@ import {
   requireRoomInRoles,
 } from '../../../cli/operations/nodes/node-role.ts';
 import { deploySite, machineRole } from '../../../cli/operations/nodes/sites.ts';
+import { noDrains } from '../../../core/drain/record.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { parseGuardConfig } from '../../../guard/config/config.ts';
 import { hashSettings } from '../../../core/guard/setting-hashes.ts';
@@ -261,6 +262,7 @@ test('one name adds and removes a machine for 15 validators, with one change of 
     readReport: async () => makeReport({ signing: false, sequence: (sequence += 1) }),
     readConfig: async () => undefined,
     readFleet: async () => [],
+    drains: { read: async () => noDrains },
     past: { retirement: async () => undefined },
     monitored: {
       read: async () => undefined,

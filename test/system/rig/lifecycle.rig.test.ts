@@ -20,6 +20,7 @@ import { otherAccount } from '../../integration/accounts/empty-account.ts';
 import { answerPrompt, type Typing } from '../../integration/accounts/terminal.ts';
 import { root } from '../../repo/docs/extract-commands.ts';
 import { releasedTree } from '../../released/tree.ts';
+import { Guide } from '../../support/guide.ts';
 import { Workstation } from './workstation.ts';
 
 /**
@@ -30,7 +31,11 @@ import { Workstation } from './workstation.ts';
 vi.setConfig({ testTimeout: 600_000 });
 
 const hub = validatorId.parse('hub-1');
-const ids = { amber: 'i-0a11ce0000000001', birch: 'mi-0b0b0000000000002' };
+const ids = {
+  amber: 'i-0a11ce0000000001',
+  birch: 'mi-0b0b0000000000002',
+  cedar: 'i-0ceda00000000003',
+};
 type Name = keyof typeof ids;
 const station = new Workstation();
 const { dir, cwd, jobs } = station;
@@ -69,6 +74,11 @@ const approved = async (pending: Promise<string>): Promise<string> => {
   return (await Promise.all([pending, approving()]))[0];
 };
 
+const untilSigned = async (): Promise<void> => {
+  const head = await chain.view.head();
+  await until(clock, 30_000, 'a signature', () => chain.view.firstSignedAbove(head));
+};
+
 const tickEnv = (node = '$(uname -n)') =>
   `export TICK_URL=${chain.url} TICK_NODE=${node} TICK_KEY_DIR=/run/baton/hub-1 TICK_DIR=/var/lib/tick`;
 /** Without `$(…)`, so that Baton can read what it launches. */
@@ -80,7 +90,7 @@ const boot = async (name: Name): Promise<void> => {
   const binds = [
     `${dir}/tick:/opt/tick`,
     `${process.execPath}:/opt/runtime`,
-    ...(name === 'amber' ? [`${process.execPath}:/usr/bin/node`] : []),
+    ...(name !== 'birch' ? [`${process.execPath}:/usr/bin/node`] : []),
   ];
   await station.boot(name, ids[name], binds);
   await on(
@@ -192,7 +202,7 @@ test('node add resumes after a failed stack, a damaged download, a kill and a re
   await must(`${add} --yes`, killedAt('amber guard'), null);
   expect(
     cliJson.node.parse(parseLastLine(await must(`${add} --yes --json`))).nodes.map(({ id }) => id),
-  ).toEqual(Object.values(ids));
+  ).toEqual([ids.amber, ids.birch]);
   expect(jobs.filter((job) => job.endsWith('guard'))).toEqual(['amber guard', 'birch guard']);
   expect([...aws.inventory.records.values()].map(({ tag }) => tag)).toEqual(['baton', 'baton']);
   expect(readFileSync(join(cwd, 'validators.yaml'), 'utf8')).toContain(
@@ -298,25 +308,50 @@ test('an older client from a package reaches the standby, and nothing moves onto
   expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.amber, term: 3 });
 });
 
-test('node remove spares the holder until it is retired, and resumes after a kill', async () => {
+test('node remove spares the holder, and resumes after a kill', async () => {
   expect(await must('baton node remove amber --yes', {}, 4)).toContain('is the holder');
   await must('baton node remove birch --profiles other --yes', killedAt('birch uninstall'), null);
   await must('baton node remove birch --profiles other --yes');
   expect(await must('baton plan validators.yaml')).toContain('Nothing to do.');
-  const head = await chain.view.head();
-  await until(clock, 30_000, 'a signature', () => chain.view.firstSignedAbove(head));
+  await untilSigned();
+});
 
+test("the manual's four commands and one approval replace the holder's machine", async () => {
+  await boot('cedar');
+  aws.inventory.records.set(ids.cedar, homeSite);
+  aws.inventory.restartsAgent.add(ids.cedar);
+  const document = parseDocument(readFileSync(join(cwd, 'validators.yaml'), 'utf8'));
+  document.addIn(['validators', 0, 'nodes'], { name: 'cedar', id: ids.cedar });
+  writeFileSync(join(cwd, 'validators.yaml'), String(document));
+
+  const { commands } = Guide.read('docs/operations/machines.md').step('Replace a machine');
+  expect(commands).toHaveLength(4);
+  for (const command of commands) {
+    const running = must(command, yes);
+    await (command.startsWith('baton drain') ? approved(running) : running);
+  }
+  await untilSigned();
+  expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.cedar, term: 4 });
+  expect(await must('baton plan validators.yaml')).toContain('Nothing to do.');
+  expect(await must('baton status')).not.toContain('amber');
+});
+
+test("node remove takes a retired validator's holder too", async () => {
+  const head = await chain.view.head();
   await must('baton retire hub-1 --yes --profile custodian');
   await must('baton node remove --all --validator hub-1 --yes');
-  for (const name of ['amber', 'birch'] as const) {
+  for (const name of ['amber', 'birch', 'cedar'] as const) {
     expect(await on(name, 'ls /opt/baton /run/baton/*; systemctl is-enabled tickd')).toBe(
       '/opt/baton:\nfence.sh\nmasked',
     );
   }
-  expect([...aws.inventory.records]).toEqual([[ids.amber, homeSite]]);
+  expect([...aws.inventory.records]).toEqual([
+    [ids.amber, homeSite],
+    [ids.cedar, homeSite],
+  ]);
   expect(aws.cloudFormation.live().filter(({ stack }) => stack.includes('-node-'))).toEqual([]);
   expect(
-    await chain.view.findings({ from: 0, switchedAt: head, oldNode: 'amber', newNode: null }),
+    await chain.view.findings({ from: 0, switchedAt: head, oldNode: 'cedar', newNode: null }),
   ).toMatchObject({ doubleSigned: 0 });
   expect([...aws.court.refused]).toEqual([]);
 });
@@ -328,6 +363,7 @@ test('a machine with its own role serves two validators: one already running, an
   const validators = ['hub-2', 'hub-3'].map((id) => ({
     ...item,
     id,
+    holder: 'amber',
     chain: { ...item.chain, progressPath: `/${id}` },
     nodes: [{ name: 'amber', id: ids.amber }],
   }));
