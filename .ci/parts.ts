@@ -548,6 +548,7 @@ export const requestParts: readonly CiPart[] = [
       alone(npm('bench:capacity', '--only slow,fast,many')),
       alone(npm('bench:uptime', '--quick')),
       alone(npm('bench:uptime', '--rented --only holder/lost')),
+      alone(npm('bench:uptime', '--life-cycle')),
       alone(npm('bench:watch', '--quick')),
       {
         ...alone(npm('bench:failover', '--quick --only baton,pacemaker --scenarios crash')),

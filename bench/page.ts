@@ -5,7 +5,6 @@ import { dirname, join } from 'node:path';
 /** Updates docs/contributing/benchmarks.md, where each benchmark owns the text between its two markers. */
 
 const root = join(import.meta.dirname, '..');
-const page = join(root, 'docs', 'contributing', 'benchmarks.md');
 const title = '# Benchmarks\n';
 
 export const describeMachine = (): string =>
@@ -23,7 +22,12 @@ export const replaceSection = (text: string, name: string, section: string): str
     : `${text.slice(0, from)}${block}${text.slice(to + close.length)}`;
 };
 
-export const writeSection = (name: string, section: string): void => {
+export const writeSection = (
+  name: string,
+  section: string,
+  file = 'docs/contributing/benchmarks.md',
+): void => {
+  const page = join(root, file);
   writeFileSync(
     page,
     replaceSection(existsSync(page) ? readFileSync(page, 'utf8') : title, name, section),

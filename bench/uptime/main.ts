@@ -6,6 +6,7 @@ import { selectDrivers } from '../../test/safety/sim/drivers/models.ts';
 import { writeSection } from '../page.ts';
 import { catalogue, selectEvents } from './catalogue.ts';
 import { measureDrivers, selectJobs } from './drivers.ts';
+import { measureLifeCycles } from './life-cycle.ts';
 import { measure } from './measure.ts';
 import { measureRented, rentedEvents } from './rented.ts';
 import {
@@ -23,6 +24,7 @@ const usage = `Measures the seconds without a signature, with Baton and without 
 
   --driver NAMES   measure other chains than CometBFT, on one thread: all, or names with commas
   --rented         measure rented servers, with each provider's switch and with none, on one thread
+  --life-cycle     measure the README's table: a hand-over, a move and two failovers on each chain
   --only PATTERNS  events by id, separated by commas; * matches any text
   --quick          only a few important events
   --list           print the ids, and run nothing
@@ -117,6 +119,7 @@ const parseOptions = () => {
     options: {
       driver: { type: 'string' },
       rented: { type: 'boolean', default: false },
+      'life-cycle': { type: 'boolean', default: false },
       only: { type: 'string', default: '*' },
       quick: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
@@ -134,6 +137,11 @@ const parseOptions = () => {
     runs: parseCount('--runs', values.runs),
     jobs: parseCount('--jobs', values.jobs),
   };
+  const isNarrowed =
+    values.rented || values.quick || values.driver !== undefined || values.only !== '*';
+  if (values['life-cycle'] && (isNarrowed || values.list || values.log)) {
+    throw new Error('--life-cycle takes only --seed, --runs and --write.');
+  }
   if (values.rented) {
     if (values.quick || values.driver !== undefined)
       throw new Error('--rented has no --quick or --driver. Select events with --only.');
@@ -169,6 +177,7 @@ const runBenchmark = async (options: ReturnType<typeof parseOptions>): Promise<n
   const { events, seed, runs, quick, log } = options;
   const command = ['npm run bench:uptime --', ...process.argv.slice(2)].join(' ');
   const caption = `${command}. The clock is virtual, so the figures do not depend on the machine.`;
+  if (options['life-cycle']) return measureLifeCycles({ ...options, caption });
   if (options.driverJobs) return measureDrivers(options.driverJobs, { ...options, caption });
   if (options.rented) return measureRented(options.events, { ...options, caption });
   const jobs = events.flatMap(({ id }) =>
