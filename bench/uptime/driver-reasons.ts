@@ -30,7 +30,7 @@ export const reasons: readonly Reason[] = [
   {
     drivers: /ethereum/,
     events: /^move/,
-    text: 'The watermark covers all keys, and does not show which have attested. So the new holder begins with the next epoch, and a move with the default timing waits for the end of one.',
+    text: 'The watermark covers all keys, and does not show which have attested. So the new holder begins with the next epoch.',
   },
   {
     drivers: /systemd|lightning/,

@@ -39,23 +39,22 @@ interface LifeCost {
 
 const measureLife = (model: DriverModel, seed: number): Promise<LifeCost> => {
   const plan = planEvent(model, firstStart, { seed, setup: 'unanswered' });
-  return withDeployment(
-    { ...plan, arrangement: 'standby', waitsForQuiet: true },
-    async (deployment) => {
-      const { world } = deployment;
-      const life = beginLife('standby', new SimEnvironment(deployment));
-      await runStep(life, 'watch');
-      const missedMs: number[] = [];
-      for (const step of Object.values(columns)) {
-        const beforeMs = deployment.missedMs;
-        await runStep(life, step);
-        missedMs.push(deployment.missedMs - beforeMs);
-        // Until then, its approval would also cover the failover.
-        if (step === 'switch over') await advance(world, world.config.timing.verifyDeadlineMs);
-      }
-      return { missedMs, violations: world.violations };
-    },
-  );
+  return withDeployment({ ...plan, arrangement: 'standby' }, async (deployment) => {
+    const { world } = deployment;
+    const life = beginLife('standby', new SimEnvironment(deployment));
+    await runStep(life, 'watch');
+    const missedMs: number[] = [];
+    for (const step of Object.values(columns)) {
+      // On Ethereum the cost depends on the moment within the epoch.
+      await advance(world, world.random.between(0, model.keyDutyMs ?? model.dutyMs));
+      const beforeMs = deployment.missedMs;
+      await runStep(life, step);
+      missedMs.push(deployment.missedMs - beforeMs);
+      // Until then, its approval would also cover the failover.
+      if (step === 'switch over') await advance(world, world.config.timing.verifyDeadlineMs);
+    }
+    return { missedMs, violations: world.violations };
+  });
 };
 
 const formatRange = (valuesMs: readonly number[]): string => {

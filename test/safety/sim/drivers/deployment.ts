@@ -51,7 +51,7 @@ interface ValidatorsFile {
 }
 
 const buildFile = (
-  { setup, policy, model, arrangement, approvalMs, waitsForQuiet }: Plan,
+  { setup, policy, model, arrangement, approvalMs }: Plan,
   network: Network,
 ): ValidatorsFile => {
   const file = yaml({
@@ -65,7 +65,7 @@ const buildFile = (
       onControlPlaneLoss: policy,
       powerOn: true,
     },
-    timing: { ...model.timing, ...(!waitsForQuiet && { quietWaitMs: 0 }) },
+    timing: { ...model.timing, quietWaitMs: 0 },
   }) as ValidatorsFile;
   if (arrangement === 'one-node' || arrangement === 'refused') file.validators[0].nodes.pop();
   return file;

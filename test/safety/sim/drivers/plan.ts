@@ -39,8 +39,6 @@ export interface Plan {
   readonly hasOldFiles?: boolean;
   /** How long a request for approval stays open. */
   readonly approvalMs?: number;
-  /** A planned move waits for its cheapest moment, as by default. */
-  readonly waitsForQuiet?: boolean;
   readonly switches?: Partial<Switches>;
 }
 
