@@ -56,10 +56,11 @@ const deriveNeeds = ({ chain, dutyMs, epochMs = 0, stopMs, startMs }: Pace): Nee
     // Like Polkadot, it has no record, so every move waits for the margin.
     case 'near':
       return { moveMs: 4 * dutyMs, estimateMs: 0 };
-    // Six bitfields must be missing from blocks that are final.
+    // Six bitfields must be missing from blocks that are final. A move waits for one block to land,
+    // the margin of ten and a final block above it, and a node then signs from its next import on.
     case 'polkadot':
       return chain.mode === 'insert-key'
-        ? { moveMs: stopMs + 11 * dutyMs, estimateMs: 0, showsMs: 8 * dutyMs }
+        ? { moveMs: stopMs + 13 * dutyMs, estimateMs: 0, showsMs: 8 * dutyMs }
         : { moveMs: 0, estimateMs: 2 * epochMs, showsMs: 8 * dutyMs };
     // A daemon's only sign of life may be that it follows the next block.
     default:

@@ -45,6 +45,8 @@ export { createSessionKeys, listKeys, type SessionKeys };
 export const fakedClient = { client: 'polkadot', version: '1.25.1' } as const;
 
 export const sessionBlocks = 20;
+/** GRANDPA votes for no block that is nearer to the head. */
+const finalityLag = 2;
 /** As on Polkadot. */
 const authorities = 600;
 /** Each block lacks the bitfields of one in this many of the other validators. */
@@ -290,7 +292,7 @@ export class FakePolkadot {
   }
 
   get finalized(): number {
-    return Math.min(this.height - 1, this.finalityLimit);
+    return Math.min(this.height - finalityLag, this.finalityLimit);
   }
 
   tick(): void {
@@ -340,7 +342,7 @@ export class FakePolkadot {
   answer(method: string, params: readonly unknown[], head: number): unknown {
     return this.#rpc.answer(method, params, {
       best: head,
-      finalized: Math.max(0, Math.min(head - 1, this.finalityLimit)),
+      finalized: Math.max(0, Math.min(head - finalityLag, this.finalityLimit)),
     });
   }
 
