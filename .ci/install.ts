@@ -50,6 +50,7 @@ const builds = {
   agave: 'node test/system/clients/solana-build.ts',
   gaiad: call('test/support/chains/gaia-programs.ts', 'buildGaiad(console.log)'),
   lnd: call('test/system/clients/lightning-net.ts', 'lightningPrograms(console.log)'),
+  polkadot: 'node test/system/clients/polkadot-build.ts',
   prysm: call('test/system/ethereum/prysm/install.ts', 'installEthereum(console.log)'),
   tmkms: call('test/support/chains/gaia-programs.ts', 'buildTmkms(console.log)'),
 };

@@ -87,22 +87,22 @@ const rigNeeds: readonly CiNeed[] = [
   'rootfs',
 ];
 
+const cargoNeeds: readonly CiNeed[] = [
+  'libclang-dev',
+  'libprotobuf-dev',
+  'libssl-dev',
+  'maven',
+  'pkg-config',
+  'protobuf-compiler',
+  'unzip',
+];
+
 const clientNeeds: Readonly<Record<Row['chain'], readonly CiNeed[]>> = {
   cometbft: ['cometbft'],
   ethereum: ['prysm'],
-  solana: [
-    'libclang-dev',
-    'libprotobuf-dev',
-    'libssl-dev',
-    'libudev-dev',
-    'maven',
-    'pkg-config',
-    'protobuf-compiler',
-    'unzip',
-    'agave',
-  ],
+  solana: [...cargoNeeds, 'libudev-dev', 'agave'],
   near: [],
-  polkadot: [],
+  polkadot: [...cargoNeeds, 'polkadot'],
   lightning: ['lnd'],
 };
 
@@ -523,7 +523,7 @@ export const requestParts: readonly CiPart[] = [
   {
     name: 'versions',
     description: 'every version of each client in docs/reference/clients.md',
-    needs: [...Object.values(clientNeeds).flat(), 'jq'],
+    needs: ['cometbft', 'prysm', 'lnd', ...clientNeeds.solana, 'jq'],
     inputs: clientInputs,
     jobs: [alone(npm('clients', '--slot-seconds 4'))],
   },

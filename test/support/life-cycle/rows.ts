@@ -46,6 +46,6 @@ export const realClients: Readonly<Record<Row['chain'], string | null>> = {
   ethereum: 'Prysm',
   solana: 'agave',
   near: null,
-  polkadot: null,
+  polkadot: 'polkadot',
   lightning: 'lnd',
 };

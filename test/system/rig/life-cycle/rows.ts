@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { cometbftBinary } from '../../../../local/testnet/binary.ts';
 import type { RowName } from '../../../support/life-cycle/rows.ts';
 import { lightningPrograms } from '../../clients/lightning-net.ts';
+import { isPolkadotBuilt, polkadotFiles } from '../../clients/polkadot-build.ts';
 import { agaveFiles, isAgaveBuilt } from '../../clients/solana-build.ts';
 import { installEthereum } from '../../ethereum/prysm/install.ts';
 import { installCompose } from '../compose.ts';
@@ -62,6 +63,16 @@ const agave = {
     return readVersion('env', [`LD_LIBRARY_PATH=${lib}`, validator, '--version']);
   },
 };
+const polkadot = {
+  build: async () => {
+    assert(
+      isPolkadotBuilt(),
+      'Polkadot is not built. Run: node test/system/clients/polkadot-build.ts',
+    );
+    const { lib, node } = polkadotFiles;
+    return readVersion('env', [`LD_LIBRARY_PATH=${lib}`, node, '--version'], /(\d+\.\d+\.\d+)/);
+  },
+};
 const lnd = {
   build: async () => {
     const folders = await lightningPrograms(console.error);
@@ -102,9 +113,9 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
     start: (options) => startNear(options, 'endorser'),
     usesIdentityCenter: true,
   },
-  'polkadot-insert-key': { ...fake, start: (options) => startPolkadot(options, 'insert-key') },
+  'polkadot-insert-key': { ...polkadot, start: (options) => startPolkadot(options, 'insert-key') },
   'polkadot-distinct-keys': {
-    ...fake,
+    ...polkadot,
     start: (options) => startPolkadot(options, 'distinct-keys'),
   },
   lightning: { ...lnd, start: startLightning },

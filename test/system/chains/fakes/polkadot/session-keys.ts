@@ -51,22 +51,29 @@ export const createSessionKeys = (name: string, owner: string = stash): SessionK
   return toSessionKeys(keys, owner);
 };
 
-const getScheme = (type: string): 'ed25519' | 'ecdsa' | 'sr25519' => {
+type Scheme = 'ed25519' | 'ecdsa' | 'sr25519';
+
+const getScheme = (type: string): Scheme => {
   if (type === 'gran') return 'ed25519';
   if (type === 'beef') return 'ecdsa';
   return 'sr25519';
 };
 
-/** The keys that the secrets of `listKeys` really derive, so that `baton seal` accepts them. */
-export const deriveSessionKeys = (): SessionKeys => {
+/** From Substrate's development phrase. */
+export const deriveKey = (scheme: Scheme, path: string): hdkd.KeyPair => {
+  const options = {
+    seed: hdkd.DEV_MINI_SECRET,
+    curve: hdkd[scheme],
+    derive: hdkd[`${scheme}Derive`],
+  };
+  return hdkd.createDerive(options)(path);
+};
+
+/** By default the keys that the secrets of `listKeys` derive, so that `baton seal` accepts them. */
+export const deriveSessionKeys = (path?: string): SessionKeys => {
   const keys = keyTypes.map((type) => {
-    const scheme = getScheme(type);
-    const options = {
-      seed: hdkd.DEV_MINI_SECRET,
-      curve: hdkd[scheme],
-      derive: hdkd[`${scheme}Derive`],
-    };
-    return Buffer.from(hdkd.createDerive(options)(`//${type}`).publicKey).toString('hex');
+    const { publicKey } = deriveKey(getScheme(type), path ?? `//${type}`);
+    return Buffer.from(publicKey).toString('hex');
   });
   return toSessionKeys(keys, stash);
 };

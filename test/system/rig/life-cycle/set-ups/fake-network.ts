@@ -56,7 +56,7 @@ export class FakeNetwork {
     return height;
   }
 
-  getWitness(client: Pick<Pace, 'chain' | 'epochMs'>): Witness {
+  getWitness(client: Pick<Pace, 'chain'>): Witness {
     const { blockMs } = this.timeline;
     return {
       meter: {
