@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { amber, birch, makeConfig } from '../../../test/support/core.ts';
-import { buildNodeSteps } from './next-steps.ts';
+import { buildNodeSteps, listStages } from './next-steps.ts';
 
 const buildGuardFile = (onControlPlaneLoss: string) => {
   const config = makeConfig({ policy: { approvers: ['role/approver'], onControlPlaneLoss } });
@@ -20,4 +20,14 @@ test('with the policy ask, a guard’s file lists every other node as a peer', (
     },
   });
   expect(buildGuardFile('stop')).not.toHaveProperty('peers');
+});
+
+test.for([
+  ['insert-key', true],
+  ['distinct-keys', false],
+])('in mode %s, baton protect is advised only if it would work', ([mode, isAdvised]) => {
+  const config = { ...makeConfig(), chain: { kind: 'polkadot', mode } };
+  const path = { file: 'validators.yaml', stackName: 'baton', added: [amber, birch] };
+  const stages = listStages(config, { ...path, isJoining: false, singleOperator: false });
+  expect(JSON.stringify(stages).includes('baton protect')).toBe(isAdvised);
 });

@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import { getChain } from '../../../chains/registries/chains.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
+import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
 import {
   formatConfirmCommand,
   getPowerConfig,
@@ -203,6 +204,11 @@ const listInstallStages = (config: ValidatorConfig, path: Path): Stage[] => {
   const setup = listSetupCommands(config, path);
   const seal = (keyFile: string): string =>
     `baton seal ${id} --key-file ${keyFile} --recovery age1…`;
+  if (!isJoining && hasDistinctKeys(config)) {
+    const title =
+      'Next, install the guards. Then follow docs/guides/other-chains.md#mode-distinct-keys:';
+    return [{ title, commands: [...setup, `baton apply ${file} --prepare`] }];
+  }
   const keyFiles = getChain(config).setup.seal;
   if (isJoining || custody === 'gate') {
     const commands = [
