@@ -14,5 +14,5 @@ export const testedClients: Readonly<Record<string, readonly TestedClient[]>> = 
     { name: 'agave', version: '4.4.0', standIn: true },
   ],
   near: [{ name: 'nearcore', version: '2.14.0', standIn: true }],
-  polkadot: [{ name: 'polkadot', version: '1.25.1', standIn: true }],
+  polkadot: [{ name: 'polkadot', version: '1.25.1' }],
 };

@@ -46,7 +46,7 @@ runs:
         sudo env "PATH=$PATH" rustup toolchain install 1.95 --profile minimal --no-self-update
         sudo env "PATH=$PATH" rustup default 1.95
       shell: bash
-    - name: Install micromamba, from which the rig gets Docker Compose
+    - name: Install micromamba, which supplies Docker Compose and the Rust for Polkadot
       if: inputs.builds == 'full'
       uses: mamba-org/setup-micromamba@v2
       with:
@@ -63,9 +63,10 @@ runs:
           '.ci/install.ts',
           'local/testnet/binary.ts',
           'test/support/chains/*-programs.ts',
+          'test/system/clients/*-build.ts',
           'test/system/clients/agave-node/**',
           'test/system/clients/lightning-net.ts',
-          'test/system/clients/solana-build.ts',
+          'test/system/clients/polkadot-node/**',
           'test/system/ethereum/prysm/install.ts',
           'test/system/rig/rootfs.ts') }}
     # The cache itself would lose the owners and devices of the root file system.

@@ -37,8 +37,10 @@ export interface ClientTest {
   readonly version: string;
   readonly real: string;
   readonly recorded: string;
-  /** Only a fake of this client is tested. */
+  /** `run` tests a fake of this client. */
   readonly standIn?: boolean;
+  /** The life cycle runs the real client, in the version that the fake imitates. */
+  readonly hasRealLifeCycle?: boolean;
   /** `--quick` runs it too. */
   readonly isQuick?: boolean;
   /** Whether it is already built, for a client that is too slow to build by default. */
@@ -155,5 +157,9 @@ export const clientTests: readonly ClientTest[] = [
   },
   fakeClientTest('solana', solana),
   fakeClientTest('near', near),
-  fakeClientTest('polkadot', polkadot),
+  {
+    ...fakeClientTest('polkadot', polkadot),
+    real: 'Only the life cycle. The result here is that of a fake',
+    hasRealLifeCycle: true,
+  },
 ];

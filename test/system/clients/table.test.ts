@@ -20,8 +20,8 @@ test('baton doctor lists as tested exactly the clients of the table', () => {
   const ofTable = clientTests
     .filter(({ chain }) => !['lightning', 'cosmos'].includes(chain))
     .map(
-      ({ chain, client, version, standIn = false }) =>
-        `${chain} ${client} ${version.replace(/^v/, '')} ${standIn}`,
+      ({ chain, client, version, standIn = false, hasRealLifeCycle }) =>
+        `${chain} ${client} ${version.replace(/^v/, '')} ${standIn && !hasRealLifeCycle}`,
     );
   expect(ofDoctor.toSorted()).toEqual(ofTable.toSorted());
 });
