@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Bytes, compact, Hex, Struct, u32, Vector } from '@polkadot-api/substrate-bindings';
+import { Bytes, compact, Hex, Struct, u32, u8, Vector } from '@polkadot-api/substrate-bindings';
 import { storageKey } from '../../../../../chains/polkadot/protocol/storage.ts';
 import { clientLog } from '../../hand-over/site.ts';
 import { waitFor } from '../../hand-over/wait.ts';
@@ -21,9 +21,23 @@ export const logFlag = '--log=parachain::bitfield-signing=debug';
 
 const bitfield = Struct({ cores: compact, bits: Bytes(1), signer: u32, signature: Bytes(64) });
 const parachainInherent = Struct({ length: compact, call: Bytes(3), bitfields: Vector(bitfield) });
+const unsignedCall = Struct({ length: compact, version: u8, pallet: u8 });
+const unsignedVersion = 5;
+/** BABE, GRANDPA and BEEFY. Their only unsigned calls report equivocations. */
+const consensusPallets: ReadonlySet<number> = new Set([1, 10, 240]);
+
+/**
+ * The runtime's list of offences would miss BABE's: this node version reports both headers without
+ * their seals, so the runtime rejects the proof.
+ */
+const isEquivocationReport = (extrinsic: string): boolean => {
+  const { version, pallet } = unsignedCall.dec(extrinsic);
+  return version === unsignedVersion && consensusPallets.has(pallet);
+};
 
 interface Duty {
   readonly parentHash: string;
+  readonly equivocations: number;
   /** `none`: the block lacks another validator's too, so its author was late or alone. */
   readonly result: 'signed' | 'missed' | 'none';
 }
@@ -44,8 +58,9 @@ const readDuty = async (height: number): Promise<Duty> => {
   const positions = Vector(u32).dec(await read('ParasShared', 'ActiveValidatorIndices'));
   const index = positions.indexOf(validators.indexOf(stash));
   const others = bitfields.filter(({ signer }) => signer !== index);
-  if (others.length < otherValidators.length) return { parentHash, result: 'none' };
-  return { parentHash, result: others.length < bitfields.length ? 'signed' : 'missed' };
+  const duty = { parentHash, equivocations: block.extrinsics.filter(isEquivocationReport).length };
+  if (others.length < otherValidators.length) return { ...duty, result: 'none' };
+  return { ...duty, result: others.length < bitfields.length ? 'signed' : 'missed' };
 };
 
 const readHeight = async (...hash: string[]): Promise<number> =>
@@ -110,11 +125,7 @@ export class BitfieldWitness {
         if (duty.result !== 'signed') return [];
         return machines.filter((machine) => hasSigned(machine, duty)).map(({ name }) => name);
       },
-      // The runtime stores a report once it has verified both signatures of an equivocation.
-      countConflicts: async () => {
-        const reports = storageKey('Offences', 'Reports');
-        return (await query<string[]>('state_getKeysPaged', reports, 1_000)).length;
-      },
+      countConflicts: async () => this.#duties.reduce((sum, duty) => sum + duty.equivocations, 0),
     };
   }
 }
