@@ -2,7 +2,7 @@ import { registry } from '../../../chains/registries/chains.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { checkValidator } from '../../../core/config/check.ts';
 import { hasId } from '../../../core/config/draft.ts';
-import { getExcludedNodes } from '../../../core/drain/record.ts';
+import { listDrainedMachines } from '../../../core/drain/record.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasSigningKey } from '../../../core/guard/member.ts';
 import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
@@ -168,8 +168,10 @@ const fenceRetiredHolder = async (
 
 /** Otherwise Baton would remind operators every day of a machine that they have replaced. */
 const forgetDrain = async (context: Context, node: NodeId): Promise<void> => {
-  const isDrained = node in getExcludedNodes(await context.records.drains.read());
-  if (!isDrained || (await isListed(context, node))) return;
+  const machines = listDrainedMachines(await context.records.drains.read());
+  // The request would cancel a running drain, which may still be emptying other machines.
+  const hasEnded = machines.some(({ id, drain }) => id === node && drain.end !== undefined);
+  if (!hasEnded || (await isListed(context, node))) return;
   await sendDrainRequest(context, { want: 'undo-drain', machines: [node] });
 };
 

@@ -27,8 +27,8 @@ import {
   requireRoomInRoles,
 } from '../../../cli/operations/nodes/node-role.ts';
 import { deploySite, machineRole } from '../../../cli/operations/nodes/sites.ts';
-import { noDrains } from '../../../core/drain/record.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
+import { makeDrain, makeDrainRecord } from '../../support/drain.ts';
 import { parseGuardConfig } from '../../../guard/config/config.ts';
 import { hashSettings } from '../../../core/guard/setting-hashes.ts';
 import { localEc2 } from '../../../local/aws/ec2.ts';
@@ -233,62 +233,76 @@ test('a restarted agent gets its guard at once, although an earlier machine neve
 
 const toMachine = (...entries: NodeEntry[]) => groupByMachine(entries)[0] as MachineEntries;
 
-test('one name adds and removes a machine for 15 validators, with one change of its stack', async () => {
-  const changes: string[] = [];
-  const { admin, site, file, inventory } = await setUp();
-  const [validator] = (yaml() as { validators: [{ chain: object }] }).validators;
-  const validators = Array.from({ length: 15 }, (_, index) => ({
-    ...validator,
-    id: `hub-${index + 1}`,
-    chain: { ...validator.chain, chainId: `chain-${index}` },
-    nodes: [
-      { name: 'amber', id: amber },
-      { name: 'birch', id: birch },
-    ],
-  }));
-  writeFileSync(file, stringify({ version: 1, validators }));
-  inventory.restartsAgent.add(birch);
-  await deploySite(admin, site);
-  for (const method of ['deploy', 'setParameter', 'delete'] as const) {
-    const original = site.stacks[method].bind(site.stacks) as (...args: unknown[]) => never;
-    vi.spyOn(site.stacks, method).mockImplementation((...args: unknown[]) => {
-      changes.push(method);
-      return original(...args);
-    });
-  }
-  let sequence = 0;
-  const records = {
-    ...admin.records,
-    readReport: async () => makeReport({ signing: false, sequence: (sequence += 1) }),
-    readConfig: async () => undefined,
-    readFleet: async () => [],
-    drains: { read: async () => noDrains },
-    past: { retirement: async () => undefined },
-    monitored: {
-      read: async () => undefined,
-      readPrepared: async () => undefined,
-      list: async () => [],
-    },
-  };
-  const fleetAdmin = {
-    ...admin,
-    records,
-    members: { read: async () => undefined },
-  } as unknown as Admin;
-  const entries = await chooseNodes(['birch'], { file });
-  const guard = { unit: 'gaiad.service' };
-  await setUpNodes(
-    fleetAdmin,
-    entries.map((entry) => ({ ...entry, guard })),
-    { file },
-  );
-  const added = await chooseNodes([birch], { file });
-  expect(added.filter(({ node }) => node.principal.endsWith(birch))).toHaveLength(15);
-  const options = { file, yes: true, gone: true } as RemoveOptions;
-  const { json } = await removeNodes(fleetAdmin, ['birch'], options, async () => fleetAdmin);
-  expect(json.nodes).toHaveLength(15);
-  expect(changes).toEqual(['deploy', 'delete']);
-});
+test.for([
+  {
+    drain: 'has ended',
+    end: { state: 'safe' },
+    undone: [{ want: 'undo-drain', machines: [birch] }],
+  },
+  { drain: 'still runs', end: undefined, undone: [] },
+])(
+  'one name adds and removes a machine for 15 validators, with one change of its stack; its drain $drain',
+  async ({ end, undone }) => {
+    const requests: unknown[] = [];
+    const drain = makeDrain({ machines: [{ id: birch, name: 'birch' }], end });
+    const changes: string[] = [];
+    const { admin, site, file, inventory } = await setUp();
+    const [validator] = (yaml() as { validators: [{ chain: object }] }).validators;
+    const validators = Array.from({ length: 15 }, (_, index) => ({
+      ...validator,
+      id: `hub-${index + 1}`,
+      chain: { ...validator.chain, chainId: `chain-${index}` },
+      nodes: [
+        { name: 'amber', id: amber },
+        { name: 'birch', id: birch },
+      ],
+    }));
+    writeFileSync(file, stringify({ version: 1, validators }));
+    inventory.restartsAgent.add(birch);
+    await deploySite(admin, site);
+    for (const method of ['deploy', 'setParameter', 'delete'] as const) {
+      const original = site.stacks[method].bind(site.stacks) as (...args: unknown[]) => never;
+      vi.spyOn(site.stacks, method).mockImplementation((...args: unknown[]) => {
+        changes.push(method);
+        return original(...args);
+      });
+    }
+    let sequence = 0;
+    const records = {
+      ...admin.records,
+      readReport: async () => makeReport({ signing: false, sequence: (sequence += 1) }),
+      readConfig: async () => undefined,
+      readFleet: async () => [],
+      drains: { read: async () => makeDrainRecord(drain) },
+      past: { retirement: async () => undefined },
+      monitored: {
+        read: async () => undefined,
+        readPrepared: async () => undefined,
+        list: async () => [],
+      },
+    };
+    const fleetAdmin = {
+      ...admin,
+      records,
+      requests: { request: async (request: unknown) => requests.push(request) },
+      members: { read: async () => undefined },
+    } as unknown as Admin;
+    const entries = await chooseNodes(['birch'], { file });
+    const guard = { unit: 'gaiad.service' };
+    await setUpNodes(
+      fleetAdmin,
+      entries.map((entry) => ({ ...entry, guard })),
+      { file },
+    );
+    const added = await chooseNodes([birch], { file });
+    expect(added.filter(({ node }) => node.principal.endsWith(birch))).toHaveLength(15);
+    const options = { file, yes: true, gone: true } as RemoveOptions;
+    const { json } = await removeNodes(fleetAdmin, ['birch'], options, async () => fleetAdmin);
+    expect(json.nodes).toHaveLength(15);
+    expect(changes).toEqual(['deploy', 'delete']);
+    expect(requests).toEqual(undone);
+  },
+);
 
 test('a machine takes 16 validators, and a 17th only after one has left', async () => {
   const { admin, listEntries } = await setUp();
