@@ -85,8 +85,10 @@ export const testLaptopCommands = (getShell: () => Shell): void => {
 export const testMainCommands = (getShell: () => Shell): void => {
   testLaptopCommands(getShell);
 
-  test('the drill runs', async () => {
-    expect(await runBaton(getShell(), 'drill')).toMatch(drillSucceeded);
+  test('the drill ends as a success, and gives no advice about its broken node', async () => {
+    const output = await runBaton(getShell(), 'drill');
+    expect(output).toMatch(drillSucceeded);
+    expect(output).not.toMatch(/FAILED|baton readmit/);
   });
 
   test('local fences a frozen machine and takes it back, and seals an Ethereum key', async () => {
