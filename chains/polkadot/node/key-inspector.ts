@@ -79,7 +79,9 @@ export class KeyInspector {
   ): Promise<StashKeys | null> {
     if (!(await followsChain(this.#call, url, signal))) return null;
     const keys = await this.#readers[source].read(url, signal);
-    return keys.session < this.record.session ? null : keys;
+    // A node that has just started shows its old head, before it learns that it must sync.
+    const witnessed = source === 'node' ? (this.#witnessed?.keys?.session ?? 0) : 0;
+    return keys.session < Math.max(this.record.session, witnessed) ? null : keys;
   }
 
   /** At most once a block, because it may be a public endpoint. */

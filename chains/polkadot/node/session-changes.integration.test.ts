@@ -236,6 +236,23 @@ describe('distinct keys', () => {
     expect((await amber.check()).client?.mayStart).toBe(true);
   });
 
+  test.each([
+    ['are retired', false],
+    ['are still active', true],
+  ])(
+    'a former holder starts at its old head while its keys %s; must stop: %s',
+    async (_, mustStop) => {
+      const oldHead = chain.height;
+      await amber.crash();
+      await (mustStop ? pass(2 * sessionBlocks) : chooseBirch());
+      await amber.restartGuard();
+      await amber.check();
+      await amber.units.start(unit);
+      amber.node.head.backTo(oldHead);
+      expect((await amber.check()).client?.mayHaveKey).toBe(mustStop);
+    },
+  );
+
   test('a witness need not allow runtime calls', async () => {
     const answer = witness.answer.bind(witness);
     witness.answer = (method, params) =>
