@@ -82,7 +82,8 @@ class Relay implements Network {
       hasKey: () => this.#hasKey(node),
       onStage: (stage) => {
         node.up = stage === 'running';
-        this.#updateSync(node);
+        // Until its peers announce a block, it does not know that it is behind.
+        node.syncing = false;
       },
       onExit: (ending) => {
         // ParityDB loses the writes that are still in its queue.
@@ -100,11 +101,9 @@ class Relay implements Network {
     };
   }
 
-  /** Until it has found its peers, it does not know that it is behind. */
   #updateSync(node: FakePolkadotNode): void {
     const { height } = this.#fake;
-    node.peers = node.up ? 12 : 0;
-    node.syncing = node.up && height - node.head.at(height) > syncingLag;
+    node.syncing = height - node.head.at(height) > syncingLag;
   }
 
   /** A voter that does not know of a vote in a round that is still open votes in it again. */
