@@ -73,11 +73,11 @@ describe.each(['release', 'gate'])('with custody %s', (custody) => {
   };
 
   test.each<[string, World, string]>([
-    ['heights below the starting watermark', { next: 9 }, '#chain-events'],
-    ["heights below the node's", { next: 150, node: 300 }, '#chain-events'],
-    ['heights below the last vote', { next: 150, duty: 300 }, '#chain-events'],
-    ['heights below what Watch saw', { next: 150, hasHealth: true }, '#chain-events'],
-    ["heights below the old chain's", { next: 150, old: 300 }, '#chain-events'],
+    ['heights below the starting watermark', { next: 9 }, 'keys.md#'],
+    ["heights below the node's", { next: 150, node: 300 }, 'keys.md#'],
+    ['heights below the last vote', { next: 150, duty: 300 }, 'keys.md#'],
+    ['heights below what Watch saw', { next: 150, hasHealth: true }, 'keys.md#'],
+    ["heights below the old chain's", { next: 150, old: 300 }, 'keys.md#'],
     ['an old chain that advances', { old: 300, advances: true }, '#a-new-chain-id'],
     ['a node that advances unobserved', { node: 300, advances: true }, '#a-new-chain-id'],
   ])('%s: only --accept-floor applies it', async (_, world, anchor) => {
