@@ -74,6 +74,7 @@ export const prepare = async (deployment: Deployment): Promise<void> => {
   const added = await operator.follow(manual.step('Install the guards'));
   const [, forStandby] = /birch: .*If it is a standby.*\s+(sudo .*)/.exec(added) ?? [];
   if (forStandby) await machines[1]?.type(forStandby);
+  for (const machine of machines) await setUp.afterGuard?.(machine);
   await operator.follow(manual.step('Install the guards', 1));
   const [recipient] = /age1\w+/.exec(await operator.type('age-keygen -o identity.txt')) ?? [];
   await operator.type(`baton seal ${setUp.validator} ${setUp.sealFlags} --recovery ${recipient}`);

@@ -5,6 +5,7 @@ import { deriveSessionKeys, listKeys } from '../../../chains/fakes/polkadot/sess
 import { polkadotFiles } from '../../../clients/polkadot-build.ts';
 import { clientLog, toMachineUrl } from '../../hand-over/site.ts';
 import { toKeyFile } from '../../hand-over/sites/polkadot.ts';
+import { eventually } from '../eventually.ts';
 import type { Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
 import { copyFiles, findOther, startTwin } from '../twin.ts';
@@ -60,9 +61,11 @@ const configure = async (machine: Machine, keys?: Keys): Promise<void> => {
   await machine.type('chown -R polkadot: /home/polkadot; systemctl daemon-reload');
 };
 
+const formatCall = (method: string, ...params: string[]): string =>
+  `curl -sS --json '${JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })}' 127.0.0.1:9944`;
+
 const registerKeys = async (machine: Machine): Promise<void> => {
-  const request = { jsonrpc: '2.0', id: 1, method: 'author_rotateKeysWithOwner', params: [stash] };
-  const reply = await machine.type(`curl -sS --json '${JSON.stringify(request)}' 127.0.0.1:9944`);
+  const reply = await machine.type(formatCall('author_rotateKeysWithOwner', stash));
   await setKeys((JSON.parse(reply) as { result: RotatedKeys }).result);
 };
 
@@ -112,7 +115,11 @@ export const startPolkadot = async (
       await machine.type(`systemctl enable --now ${names.unit}`);
     },
     afterGuard: async (machine) => {
-      if (!isDistinct && machine.name === 'birch') await configure(machine);
+      if (machine.name !== 'birch') return;
+      if (!isDistinct) return configure(machine);
+      // The hand-over has restarted it.
+      await eventually(() => machine.must(formatCall('system_health')));
+      await witness.waitForBlocks(3);
     },
     signTwice: (holder, all) => {
       const other = findOther(holder, all);
