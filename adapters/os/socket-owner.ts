@@ -14,19 +14,41 @@ const listening = '0A';
 /** A read may skip a row while other sockets open and close. */
 const maxReads = 4;
 
+interface Endpoint {
+  /** In the table's hexadecimal form. */
+  readonly host: string;
+  readonly port: number;
+}
+
+interface SocketRow {
+  readonly local: Endpoint;
+  readonly remote: Endpoint;
+  readonly uid: number;
+  readonly inode: number;
+}
+
+const parseEndpoint = (text: string): Endpoint => {
+  const [host = '', port = ''] = text.split(':');
+  return { host, port: Number.parseInt(port, 16) };
+};
+
+const parseRows = (table: string, wantedState: string): SocketRow[] =>
+  table.split('\n').flatMap((row) => {
+    const [, local = '', remote = '', state, , , , uid, , inode] = row.trim().split(/\s+/);
+    if (state !== wantedState) return [];
+    const ends = { local: parseEndpoint(local), remote: parseEndpoint(remote) };
+    return [{ ...ends, uid: Number(uid), inode: Number(inode) }];
+  });
+
 /**
  * Uids keyed by `PORT>PORT`. A socket that its owner has closed shows uid 0 and inode 0, and is
  * skipped.
  */
 export const parseOwners = (table: string, loopback: string): [string, number][] =>
-  table.split('\n').flatMap((row) => {
-    const [, local = '', remote = '', state, , , , uid, , inode] = row.trim().split(/\s+/);
-    const ends = [local, remote].map((end) => end.split(':'));
-    if (state !== established || inode === '0' || ends.some(([host]) => host !== loopback)) {
-      return [];
-    }
-    return [[ends.map(([, port = '']) => Number.parseInt(port, 16)).join('>'), Number(uid)]];
-  });
+  parseRows(table, established)
+    .filter(({ local, remote }) => local.host === loopback && remote.host === loopback)
+    .filter(({ inode }) => inode !== 0)
+    .map(({ local, remote, uid }) => [`${local.port}>${remote.port}`, uid]);
 
 /** A machine without IPv6 has no table for it. */
 const readTable = (file: string): Promise<string> =>
@@ -76,11 +98,9 @@ export const findPeerUid = async ({
 
 /** Null unless the listeners on this port have one user. */
 export const findListenerUid = async (port: number): Promise<number | null> => {
-  const rows = (await Promise.all(Object.keys(tables).map(readTable))).join('\n').split('\n');
-  const uids = rows.flatMap((row) => {
-    const [, local = '', , state, , , , uid] = row.trim().split(/\s+/);
-    const isOnPort = Number.parseInt(local.split(':')[1] ?? '', 16) === port;
-    return state === listening && isOnPort ? [Number(uid)] : [];
-  });
+  const texts = await Promise.all(Object.keys(tables).map(readTable));
+  const uids = parseRows(texts.join('\n'), listening)
+    .filter(({ local }) => local.port === port)
+    .map(({ uid }) => uid);
   return new Set(uids).size === 1 ? (uids[0] ?? null) : null;
 };
