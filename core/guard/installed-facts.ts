@@ -1,3 +1,6 @@
+export const getGuardUnit = ({ validator }: { readonly validator: string }): string =>
+  `baton-guard@${validator}.service`;
+
 /** The facts about one validator that the installer leaves on a node, for the SSM documents. */
 export const formatFacts = (options: {
   validator: string;
@@ -6,7 +9,7 @@ export const formatFacts = (options: {
 }): string =>
   [
     `VALIDATOR_UNIT=${options.unit}`,
-    `GUARD_UNIT=baton-guard@${options.validator}.service`,
+    `GUARD_UNIT=${getGuardUnit(options)}`,
     `KEY_DIR=/run/baton/${options.validator}`,
     `WATERMARK_FILE=/var/lib/baton/${options.validator}/watermark.json`,
     `STANDBY_RUNS=${options.standbyRuns ? 'yes' : 'no'}`,

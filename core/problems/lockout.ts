@@ -1,6 +1,7 @@
 import { parseDistressCode, hasDistressTrait } from '../compat/legacy-text.ts';
 import { getEndReason } from '../failover/attempts.ts';
 import { endWithPeriod } from '../format.ts';
+import { getGuardUnit } from '../guard/installed-facts.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -35,8 +36,13 @@ const isRefusing = (report: NodeReport): boolean =>
   hasDistressTrait(report, 'refusing') ||
   (report.synced && !report.signing && !hasDistressTrait(report, 'restarting'));
 
-const getRestartCommand = (validator: string): string =>
-  `sudo systemctl restart baton-guard@${validator}.service`;
+export const getRestartCommand = (validator: string): string =>
+  `sudo systemctl restart ${getGuardUnit({ validator })}`;
+
+export const restoredTableAdvice = {
+  text: 'No key is released until an operator adopts the restored table.',
+  command: 'baton adopt-table validators.yaml',
+} as const;
 
 export const afterResume = ({ validator, pause }: ValidatorSnapshot, command: string): string =>
   pause ? `baton resume ${validator} && ${command}` : command;
@@ -87,9 +93,7 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
   const unproven = holder && findUnproven(snapshot, holder);
   if (snapshot.restored) {
     // A guard must report in the restored table before its node can be fenced.
-    if (unproven) return unproven;
-    const text = 'No key is released until an operator adopts the restored table.';
-    return { text, command: 'baton adopt-table validators.yaml' };
+    return unproven ?? restoredTableAdvice;
   }
   if (config?.custody === 'gate') {
     return nodes.map((node) => findRefusal(snapshot, node)).find(Boolean) ?? null;

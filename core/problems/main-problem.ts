@@ -7,7 +7,7 @@ import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { Advice } from './kinds.ts';
-import { findLockout, afterResume } from './lockout.ts';
+import { findLockout, afterResume, restoredTableAdvice } from './lockout.ts';
 import type { NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
 import type { Finding } from './problem.ts';
@@ -159,10 +159,7 @@ export const findMainProblem = (
       command: doctor,
     };
   }
-  if (snapshot.restored) {
-    const text = 'No key is released until an operator adopts the restored table.';
-    return { code: 'TableRestored', text, command: 'baton adopt-table validators.yaml' };
-  }
+  if (snapshot.restored) return { code: 'TableRestored', ...restoredTableAdvice };
   if (running[0]) return describeMove(snapshot, running[0], evaluation);
   const excuse = health === 'failing' && getRecordedExcuse(snapshot.outage, snapshot.atMs);
   if (excuse) {

@@ -6,6 +6,7 @@ import {
 } from '../failover/readiness/distinct-keys.ts';
 import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
 import { endWithPeriod, formatDuration } from '../format.ts';
+import { getGuardUnit } from '../guard/installed-facts.ts';
 import {
   describeDifferentSettings,
   isNamedByTerm,
@@ -16,7 +17,7 @@ import type { NodeReport } from '../safety/report.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { Advice } from './kinds.ts';
-import { findUnproven } from './lockout.ts';
+import { findUnproven, getRestartCommand } from './lockout.ts';
 import type { NodeView } from './nodes.ts';
 import type { Finding } from './problem.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -24,8 +25,6 @@ import type { ValidatorSnapshot } from './snapshot.ts';
 /** What is wrong with each node of a validator. */
 
 type NodeFinding = Omit<Finding, 'node'>;
-
-const getUnit = ({ validator }: ValidatorSnapshot): string => `baton-guard@${validator}.service`;
 
 /** The survey sees a Watch that has stopped within this time. */
 const watchedForMs = 60_000;
@@ -69,7 +68,7 @@ const adviseOnSilence = (snapshot: ValidatorSnapshot, node: NodeView): Advice =>
   const text = waitMs
     ? `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Only if it stays silent, on ${name}:`
     : `The guard of ${name} is silent. Start the machine if it is down, and otherwise run on ${name}:`;
-  return { text, command: `sudo systemctl restart ${getUnit(snapshot)}` };
+  return { text, command: getRestartCommand(snapshot.validator) };
 };
 
 /** What keeps a standby out of every move is the obstacle StandbyNotReady. */
@@ -90,7 +89,7 @@ const checkSigner = (
   { name, holder, current }: NodeView & { readonly current: NodeReport },
 ): NodeFinding | null => {
   const { validator, config, lease, watchAlive, atMs } = snapshot;
-  const showLog = `sudo journalctl -u ${getUnit(snapshot)} -n 50`;
+  const showLog = `sudo journalctl -u ${getGuardUnit(snapshot)} -n 50`;
   if (holder && getKeyState(current) === 'own') {
     const text = `The holder ${name} has its own key again, so no failover is possible. Correct whatever put it there. Then repeat the hand-over, which restarts the validator. On ${name}:`;
     return { code: 'Distress', text, command: formatHandOver(validator, undefined) };
@@ -133,7 +132,7 @@ const checkNode = (
   if (holder && snapshot.running.length > 0) return null;
   if (holder && (health === 'failing' || lease?.phase !== 'HELD')) {
     if (guard !== 'silent' || couldMove.answer !== 'no') return null;
-    const unit = getUnit(snapshot);
+    const unit = getGuardUnit(snapshot);
     const text = `The guard of ${name} is silent, and no other node can take over. Start the machine if it is down. A fence may have masked the guard. On ${name}:`;
     const command = `sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`;
     return { code: 'GuardSilent', text, command };

@@ -1,6 +1,7 @@
 import { parseProperties, type CommandResult } from '../../adapters/os/commands.ts';
 import type { CompanionProblem } from '../../core/guard/companions.ts';
-import { type GuardConfig, getGuardUnit } from '../config/config.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
+import type { GuardConfig } from '../config/config.ts';
 
 /** Reads and controls the companions' units. No call waits for a unit to start or stop. */
 

@@ -193,6 +193,3 @@ export const loadGuardConfig = (file: string): GuardConfig => {
   }
   return parseGuardConfig(text, file, withFollowedIdentity);
 };
-
-export const getGuardUnit = ({ validator }: GuardConfig): string =>
-  `baton-guard@${validator}.service`;

@@ -5,7 +5,7 @@ import { getChain } from '../../chains/registries/chains.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
-import { getGuardUnit } from '../config/config.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import type { ClientSetup } from './client-setup.ts';
 import { writeDropIn, type NodeMachine } from './machine.ts';
 import { readMarker } from '../state/marker.ts';

@@ -2,7 +2,7 @@ import { basename, join } from 'node:path';
 import type { ClientSetting } from '../../chains/interface/node/client-check.ts';
 import type { Obstacle } from '../../chains/interface/node/launch.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
-import { getGuardUnit } from '../config/config.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import { readMarker } from '../state/marker.ts';
 import { listSettingsFiles, type Inventory, type InventoryHost } from './inventory.ts';
 import { readRecord } from './record.ts';

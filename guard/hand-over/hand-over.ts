@@ -5,11 +5,12 @@ import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { dropPeriod } from '../../core/format.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import { enrolmentAdvice, formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { isEnded } from '../../core/safety/lease.ts';
 import { explainUnsupported } from '../../core/guard/unsupported-setups.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { isGuardSigner, getGuardUnit } from '../config/config.ts';
+import { isGuardSigner } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
 import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';
 import {

@@ -5,12 +5,12 @@ import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import type { RunProgram } from '../../chains/shared/node/node.ts';
 import type { TransferContext } from '../../chains/interface/node/transfer.ts';
 import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Identity } from '../../core/safety/term-keys.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { getGuardUnit } from '../config/config.ts';
 import type { Inventory, InventoryHost } from './inventory.ts';
 import { getKeptFolder } from './record.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { getChain } from '../../chains/registries/chains.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
-import { getGuardUnit } from '../config/config.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import { closeRecord } from './files.ts';
 import { takeInventory, type Inventory } from './inventory.ts';
 import { searchKeyFiles } from './key-search.ts';

@@ -4,7 +4,8 @@ import { registry } from '../../chains/registries/chains.ts';
 import { BatonError } from '../../core/errors.ts';
 import { explainUnsupported } from '../../core/guard/unsupported-setups.ts';
 import { endWithPeriod } from '../../core/format.ts';
-import { getGuardUnit, type GuardConfig } from '../config/config.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
+import type { GuardConfig } from '../config/config.ts';
 import type { FirstInventory } from '../hand-over/command.ts';
 import { readMarker } from '../state/marker.ts';
 import {

@@ -11,9 +11,9 @@ import { rootArn, type AwsServer } from '../../local/aws/server.ts';
 import { buildEndpoints } from '../../local/cloud.ts';
 import { drillTiming, ids } from '../../cli/operations/sandbox/enrol.ts';
 import { until } from '../../local/until.ts';
-import { guardUnitName } from '../../cli/operations/sandbox/world.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import { client, dir, dynamo, records, useCli } from '../support/cli/cli-harness.ts';
 import { makeStatus } from '../support/chains/cometbft-rpc.ts';
 import { FakeRpc } from '../support/chains/fake-rpc.ts';
@@ -102,12 +102,12 @@ const startMember = async (
     paths,
   };
   const file = sandbox.write('etc/baton/hub.json', JSON.stringify(config), 0o600);
-  sandbox.unit(guardUnitName(hub), {
+  sandbox.unit(getGuardUnit({ validator: hub }), {
     argv: [process.execPath, '--import', patientTimers, main, '--config', file],
     restart: 'always',
     stopMs: 4_000,
   });
-  await sandbox.systemctl('start', guardUnitName(hub));
+  await sandbox.systemctl('start', getGuardUnit({ validator: hub }));
 
   // The guard reconnects when its node has been idle for a long time.
   let [socket] = await connected;

@@ -44,6 +44,7 @@ import {
 import type { StoredState } from '../../../functions/queries/validator-state.ts';
 import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';
 import type { PredictionState } from '../../../core/failover/assess/predict.ts';
+import { getRestartCommand } from '../../../core/problems/lockout.ts';
 import { toPredictionState } from '../validator-state.ts';
 import type { VerdictState } from '../../../core/watch/verdict.ts';
 
@@ -266,7 +267,7 @@ const checkSealedKey = (
 };
 
 const restartHint = (validator: ValidatorId): string =>
-  `On that machine: sudo systemctl restart baton-guard@${validator}.service`;
+  `On that machine: ${getRestartCommand(validator)}`;
 
 type NamedDiagnosis = [check: string, node: string | null, diagnosis: Diagnosis];
 

@@ -13,7 +13,7 @@ import { buildArtifacts, loadSamBuild } from '../../../infra/build/artifacts.ts'
 import type { OnCall } from '../../../local/aws/server.ts';
 import { nodePrincipal, operatorArns, startCloud, type Cloud } from '../../../local/cloud.ts';
 import type { Deployment } from '../../../local/deployment.ts';
-import { formatFacts } from '../../../core/guard/installed-facts.ts';
+import { getGuardUnit, formatFacts } from '../../../core/guard/installed-facts.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { renderSandboxUnits } from '../../../local/node/units.ts';
 import type { DrillChain, DrillNode } from './chain.ts';
@@ -59,8 +59,7 @@ export interface WorldOptions {
   readonly onClose: (close: () => Promise<void>) => void;
 }
 
-export const guardUnitName = (validatorId: string): string => `baton-guard@${validatorId}.service`;
-export const guardUnit = guardUnitName(validator);
+export const guardUnit = getGuardUnit({ validator });
 export const guardMain = programFile('guard/main.ts');
 
 /** A machine with its own credentials for the cloud. */
@@ -89,7 +88,7 @@ export const rethrowWithGuardLogs =
     if (!(error instanceof BatonError)) throw error;
     const lines = nodes.map(
       ({ name, validator, sandbox }) =>
-        `The last line of the guard on ${name}: ${sandbox.readLastLine(guardUnitName(validator))}`,
+        `The last line of the guard on ${name}: ${sandbox.readLastLine(getGuardUnit({ validator }))}`,
     );
     throw new BatonError(error.code, [error.message, ...lines].join('\n'), error);
   };
@@ -113,7 +112,7 @@ export const setUpNode = async (
   { guarded, deployment, main = guardMain, guard, nice, isSlow }: NodeSetup,
 ): Promise<string[]> => {
   const { sandbox, validator } = node;
-  const guardUnit = guardUnitName(validator);
+  const guardUnit = getGuardUnit({ validator });
   await sandbox.prepare();
   const { unit, guardChain, alwaysRuns } = await chain.setUp(node, { withKey: !guarded });
   const stateDir = `/var/lib/baton/${validator}`;
