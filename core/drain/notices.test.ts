@@ -107,7 +107,7 @@ describe('the notice of the end', () => {
 
   test.each<[DrainEnd['state'], string[], object]>([
     ['safe', [wording('baton next')], over],
-    ['blocked', [next], warning],
+    ['blocked', [next, wording('baton drain amber')], warning],
     ['stopped', [unsafe, next], { ...warning, runbook: 'FailoverFailed' }],
     ['cancelled', [unsafe, next], over],
   ])('of a drain that is %s', (state, lines, rest) => {

@@ -86,12 +86,14 @@ const describeEnd = (drain: Drain, { state, message, next }: DrainEnd): Content 
   };
   const warning = drain.kind === 'drain' ? ` It is not safe to reboot ${names}.` : '';
   const isInterrupted = state === 'stopped' || state === 'cancelled';
+  const retry = getRetryCommand(drain);
   return {
     subject: subjects[state],
     lines: [
       message,
       ...(isInterrupted ? [`No further move starts, and those under way finish.${warning}`] : []),
       `${state === 'safe' ? 'After the maintenance' : 'Next'}: ${next}`,
+      ...(state === 'blocked' && next !== retry ? [`Then, before you reboot: ${retry}`] : []),
     ],
   };
 };

@@ -217,6 +217,15 @@ test.each<[string, SnapshotOverrides, string[]]>([
   expect(list(change).map(({ concern }) => concern)).toEqual(concerns);
 });
 
+test('the advice to start a silent holder names the freeze that keeps it from being replaced', () => {
+  expect(list({ verdict: 'failing', frozen, silent: [amber] })).toContainEqual(
+    expect.objectContaining({
+      concern: 'missing a guard',
+      text: wording('amber', frozen.sentence),
+    }),
+  );
+});
+
 test('a drain does not excuse another standby that is not ready', () => {
   const change = { ...threeNodes, ...reporting({}, { synced: false }) };
   expect(list({ ...change, drains: { [cedar]: 'drained' } })).toMatchObject([

@@ -133,7 +133,7 @@ const checkNode = (
   if (holder && (health === 'failing' || lease?.phase !== 'HELD')) {
     if (guard !== 'silent' || couldMove.answer !== 'no') return null;
     const unit = getGuardUnit(snapshot);
-    const text = `The guard of ${name} is silent, and no other node can take over. Start the machine if it is down. A fence may have masked the guard. On ${name}:`;
+    const text = `The guard of ${name} is silent, and no other node can take over. ${endWithPeriod(couldMove.reason)} Start the machine if it is down. A fence may have masked the guard. On ${name}:`;
     const command = `sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`;
     return { code: 'GuardSilent', text, command };
   }
