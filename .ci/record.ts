@@ -49,7 +49,8 @@ export const readRecord = (root: string): Map<string, PartRecord> => {
 export const updateRecord = (root: string, entry: PartRecord, parts: readonly string[]): void => {
   const record = readRecord(root).set(entry.part, entry);
   const lines = parts.flatMap((part) => record.get(part) ?? []).map(formatLine);
-  const temporary = join(root, '.cache', 'ci', `record-${process.pid}`);
+  // Not in .cache, which may be another file system.
+  const temporary = join(root, `${recordFile}.${process.pid}`);
   writeFileSync(temporary, `${[header, ...lines].join('\n')}\n`);
   renameSync(temporary, join(root, recordFile));
 };
