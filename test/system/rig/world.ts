@@ -202,6 +202,8 @@ const buildAwsDropIn = (cloud: Cloud, name: NodeName): string => {
   const credentials = cloud.credentials(nodePrincipal(ids[name]));
   const env: Record<string, string> = {
     AWS_REGION: 'us-east-1',
+    // These machines have no metadata service, so their guards must accept the key below.
+    AWS_EC2_METADATA_DISABLED: 'true',
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   };
