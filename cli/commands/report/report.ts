@@ -13,8 +13,8 @@ import { downtimeLabel, findDowntimeMs } from '../../../core/view/downtime.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { parseValidator, type Context } from '../../operations/context.ts';
-import { overdueDays } from '../../operations/checks/check-validator.ts';
 import type { CommandResult } from '../../io/output.ts';
+import { overdueDays } from '../../operations/checks/check-fleet.ts';
 import {
   computeFigures,
   sparkline,

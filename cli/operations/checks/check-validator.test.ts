@@ -15,18 +15,13 @@ import {
   withOneNode,
 } from '../../../test/support/core.ts';
 import type { Finding } from './finding.ts';
-import {
-  checkFleet,
-  checkValidatorReading,
-  overdueDays,
-  type FleetReading,
-  type ValidatorReading,
-} from './check-validator.ts';
+import { checkValidatorReading, type ValidatorReading } from './check-validator.ts';
 import { checkSwitches } from './check-switches.ts';
 import type { StoredState } from '../../../functions/queries/validator-state.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { observedValue } from '../../../core/observed.ts';
 import { makeAssessInput } from '../../../test/support/assess.ts';
+import { checkFleet, overdueDays, type FleetReading } from './check-fleet.ts';
 
 const dayMs = 86_400_000;
 const now = epochMs(1_700_000_000_000);

@@ -1,5 +1,5 @@
 import type { MonitoredSnapshot } from '../../../core/view/monitored-status.ts';
-import { type ValidatorReading, checkFleet, type FleetReading } from './check-validator.ts';
+import type { ValidatorReading } from './check-validator.ts';
 import type { Finding } from './finding.ts';
 import { observedValue } from '../../../core/observed.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
@@ -7,6 +7,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { readFreeze } from '../../../functions/queries/breaker.ts';
 import { listMonitored } from '../../../functions/queries/monitored.ts';
 import type { Context } from '../context.ts';
+import { checkFleet, type FleetReading } from './check-fleet.ts';
 import { checkDryRun } from './check-dry-run.ts';
 import { checkValidators } from './check-nodes.ts';
 import type { Subject } from './read-validator.ts';

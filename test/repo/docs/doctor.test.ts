@@ -12,9 +12,7 @@ import {
   skewMs,
 } from '../../../cli/operations/checks/check-stack.ts';
 import {
-  checkFleet,
   checkValidatorReading,
-  overdueDays,
   type ValidatorReading,
 } from '../../../cli/operations/checks/check-validator.ts';
 import { checkPlacement } from '../../../cli/operations/checks/check-placement.ts';
@@ -43,6 +41,7 @@ import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.
 import { checkFailover } from '../../../cli/operations/checks/check-failover.ts';
 import { checkObstacles } from '../../../cli/operations/checks/check-obstacles.ts';
 import { itemKeys } from '../../../adapters/aws/stores/items.ts';
+import { checkFleet, overdueDays } from '../../../cli/operations/checks/check-fleet.ts';
 
 /** docs/reference/doctor.md explains exactly the checks that exist. */
 
