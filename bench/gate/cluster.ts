@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
@@ -14,7 +15,7 @@ export const id = validatorId.parse('bench');
 export const names = ['amber', 'birch', 'cedar'] as const;
 export type Name = (typeof names)[number];
 export const nodeUnit = 'cometbft.service';
-export const signerUnit = `baton-guard@${id}.service`;
+export const signerUnit = getGuardUnit({ validator: id });
 
 export interface Cluster {
   readonly net: Testnet;

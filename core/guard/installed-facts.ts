@@ -1,6 +1,16 @@
 export const getGuardUnit = ({ validator }: { readonly validator: string }): string =>
   `baton-guard@${validator}.service`;
 
+export const getRestartCommand = (validator: string): string =>
+  `sudo systemctl restart ${getGuardUnit({ validator })}`;
+
+/** For a guard that a fence may have masked. */
+export const getUnmaskCommand = (validator: string): string =>
+  `sudo systemctl unmask ${getGuardUnit({ validator })} && ${getRestartCommand(validator)}`;
+
+export const getLogCommand = (validator: string): string =>
+  `sudo journalctl -u ${getGuardUnit({ validator })} -n 50`;
+
 /** The facts about one validator that the installer leaves on a node, for the SSM documents. */
 export const formatFacts = (options: {
   validator: string;

@@ -1,7 +1,7 @@
 import { parseDistressCode, hasDistressTrait } from '../compat/legacy-text.ts';
 import { getEndReason } from '../failover/attempts.ts';
 import { endWithPeriod } from '../format.ts';
-import { getGuardUnit } from '../guard/installed-facts.ts';
+import { getRestartCommand } from '../guard/installed-facts.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -35,9 +35,6 @@ interface Condition {
 const isRefusing = (report: NodeReport): boolean =>
   hasDistressTrait(report, 'refusing') ||
   (report.synced && !report.signing && !hasDistressTrait(report, 'restarting'));
-
-export const getRestartCommand = (validator: string): string =>
-  `sudo systemctl restart ${getGuardUnit({ validator })}`;
 
 export const restoredTableAdvice = {
   text: 'No key is released until an operator adopts the restored table.',

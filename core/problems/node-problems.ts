@@ -6,7 +6,7 @@ import {
 } from '../failover/readiness/distinct-keys.ts';
 import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
 import { endWithPeriod, formatDuration } from '../format.ts';
-import { getGuardUnit } from '../guard/installed-facts.ts';
+import { getLogCommand, getRestartCommand, getUnmaskCommand } from '../guard/installed-facts.ts';
 import {
   describeDifferentSettings,
   isNamedByTerm,
@@ -17,7 +17,7 @@ import type { NodeReport } from '../safety/report.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { Advice } from './kinds.ts';
-import { findUnproven, getRestartCommand } from './lockout.ts';
+import { findUnproven } from './lockout.ts';
 import type { NodeView } from './nodes.ts';
 import type { Finding } from './problem.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -89,7 +89,7 @@ const checkSigner = (
   { name, holder, current }: NodeView & { readonly current: NodeReport },
 ): NodeFinding | null => {
   const { validator, config, lease, watchAlive, atMs } = snapshot;
-  const showLog = `sudo journalctl -u ${getGuardUnit(snapshot)} -n 50`;
+  const showLog = getLogCommand(snapshot.validator);
   if (holder && getKeyState(current) === 'own') {
     const text = `The holder ${name} has its own key again, so no failover is possible. Correct whatever put it there. Then repeat the hand-over, which restarts the validator. On ${name}:`;
     return { code: 'Distress', text, command: formatHandOver(validator, undefined) };
@@ -132,10 +132,8 @@ const checkNode = (
   if (holder && snapshot.running.length > 0) return null;
   if (holder && (health === 'failing' || lease?.phase !== 'HELD')) {
     if (guard !== 'silent' || couldMove.answer !== 'no') return null;
-    const unit = getGuardUnit(snapshot);
     const text = `The guard of ${name} is silent, and no other node can take over. ${endWithPeriod(couldMove.reason)} Start the machine if it is down. A fence may have masked the guard. On ${name}:`;
-    const command = `sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`;
-    return { code: 'GuardSilent', text, command };
+    return { code: 'GuardSilent', text, command: getUnmaskCommand(snapshot.validator) };
   }
   if (guard === 'silent' || guard === 'never reported') {
     const isBeingAdded = guard === 'never reported' && !holder;

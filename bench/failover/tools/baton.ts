@@ -21,6 +21,7 @@ import {
 import { untilStandbyReady, untilWatched } from '../../../cli/commands/drill/ready.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
+import { getGuardUnit } from '../../../core/guard/installed-facts.ts';
 import { cloudAddress } from '../../../test/system/rig/net.ts';
 import type { RigNode } from '../../../test/system/rig/node.ts';
 import { installGuard } from '../../../test/system/rig/world.ts';
@@ -81,7 +82,7 @@ const toLocalMachine = (bench: Bench, node: RigNode): LocalMachine => ({
  * The watchdog would kill a guard that was frozen for long, before its open gate could be observed.
  */
 const withoutWatchdog = async (node: RigNode): Promise<void> => {
-  const guard = `baton-guard@${validator}.service`;
+  const guard = getGuardUnit({ validator });
   node.write(`/etc/systemd/system/${guard}.d/zz-operator.conf`, '[Service]\nWatchdogSec=0\n');
   await node.must(`systemctl daemon-reload && systemctl restart ${guard}`);
 };

@@ -22,7 +22,7 @@ import { readPlacedReports } from '../../../functions/queries/table-identity.ts'
 import { checkAdmission, requireSilentKeys } from '../../operations/admission/admit.ts';
 import type { AdmissionRequest } from '../../../core/admission/plan.ts';
 import { formatNext } from '../../../core/format.ts';
-import { getGuardUnit } from '../../../core/guard/installed-facts.ts';
+import { getUnmaskCommand } from '../../../core/guard/installed-facts.ts';
 import { requireNoKeyOnNodes } from '../../operations/admission/handed-over.ts';
 import { explainsSignatures } from '../../operations/admission/own-signer.ts';
 import { adviseUnconfirmed, type ChainNotSeenOption } from '../../operations/admission/silence.ts';
@@ -300,9 +300,8 @@ const buildStatus = (
 const adviseMissing = ({ validator, nodes }: AdoptionStatus, file: string): string[] => {
   const name = findMissing(nodes);
   if (name === undefined) return [];
-  const unit = getGuardUnit({ validator });
   return [
-    `    on ${name}: sudo systemctl unmask ${unit} && sudo systemctl restart ${unit}`,
+    `    on ${name}: ${getUnmaskCommand(validator)}`,
     `    on ${name}: if the client's unit is masked too, restore it as after a quarantine (docs/runbooks/StandbyNotReady.md)`,
     `    only if it can never start again: baton adopt-table ${file} --without ${name}`,
   ];

@@ -4,6 +4,7 @@ import {
   type CompanionSnapshot,
   type CompanionState,
 } from '../../../core/guard/companions.ts';
+import { getLogCommand } from '../../../core/guard/installed-facts.ts';
 import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
 
 /** Checks the companion services. No failover depends on them, so the worst result is a warning. */
@@ -14,7 +15,7 @@ const diagnoseNode = (
   states: readonly CompanionState[] | null,
 ): Diagnosis[] => {
   if (states === null) {
-    const next = `On ${name}: journalctl -u baton-guard@${validator}`;
+    const next = `On ${name}: ${getLogCommand(validator)}`;
     return [diagnose('warn', 'The state of its companion services cannot be read.', next)];
   }
   if (states.length === 0) {

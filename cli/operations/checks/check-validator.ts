@@ -44,7 +44,7 @@ import {
 import type { StoredState } from '../../../functions/queries/validator-state.ts';
 import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';
 import type { PredictionState } from '../../../core/failover/assess/predict.ts';
-import { getRestartCommand } from '../../../core/problems/lockout.ts';
+import { getRestartCommand } from '../../../core/guard/installed-facts.ts';
 import { toPredictionState } from '../validator-state.ts';
 import type { VerdictState } from '../../../core/watch/verdict.ts';
 import { overdueDays } from './check-fleet.ts';

@@ -1,6 +1,7 @@
 import { sha256Hex } from '../../../adapters/aws/deployment/install-bucket.ts';
 import { withRetries } from '../../../adapters/aws/poll.ts';
 import { awaitsHandOver } from '../../../core/failover/readiness/own-key.ts';
+import { getLogCommand } from '../../../core/guard/installed-facts.ts';
 import { isEnded } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { validateGuardConfig } from '../../../guard/config/config.ts';
@@ -72,7 +73,7 @@ const installGuard = async (admin: Admin, entry: GuardEntry, stop: boolean): Pro
 export const startGuard = async (admin: Admin, entry: GuardEntry, stop: boolean): Promise<void> => {
   const { config, node } = entry;
   const label = entryLabel(entry);
-  const showLog = `On the node, run: journalctl -u baton-guard@${config.id}.`;
+  const showLog = `On the node, run: ${getLogCommand(config.id)}`;
   const readReport = (): Promise<NodeReport | undefined> =>
     withRetries(admin, () => admin.records.readReport(config.id, node.id));
   const earlier = await readReport();

@@ -34,6 +34,7 @@ import { lapseMs } from '../../../core/safety/timing.ts';
 import { logVotes } from '../../../functions/queries/recorded-votes.ts';
 import { requireSameTable } from '../../../functions/queries/table-identity.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
+import { getLogCommand } from '../../../core/guard/installed-facts.ts';
 import { requireSilentHolder } from '../admission/silence.ts';
 import type { Context } from '../context.ts';
 import { mayActAlone } from '../single-operator.ts';
@@ -155,7 +156,7 @@ const requireAttester = async (
 const adviseLiveGuard = (config: ValidatorConfig, fenceCommand: string): string => {
   const { id, policy } = config;
   if (acceptsEvidence(policy, 'relinquished')) {
-    return `Its guard still reports. See why it gives no proof, then run this again: journalctl -u baton-guard@${id}`;
+    return `Its guard still reports. See why it gives no proof, then run this again: ${getLogCommand(id)}`;
   }
   const attestation = `run this on the node, and attest that with baton retire ${id} --stop --attest STATEMENT: ${fenceCommand}`;
   return needsFenceCommand(config)
