@@ -296,6 +296,16 @@ describe('systemd', () => {
     expect((await probe(daemon(), after(first))).result.observation).toBe('signing');
     expect((await probe(daemon(), after(first, 60_000))).result.observation).toBe('halted');
   });
+  test('a block that the daemon had before the vantage is no miss, but the next one can be', async () => {
+    const first = await probe(daemon());
+    world.progress = 11;
+    const ahead = await probe(daemon(), after(first));
+    world.head = 11;
+    const level = await probe(daemon(), after(ahead));
+    expect(level.result).toMatchObject({ observation: 'signing', duties: [{ missed: 0 }] });
+    world.head = 12;
+    expect((await probe(daemon(), after(level))).result.observation).toBe('failing');
+  });
   test.each([
     ['text', '"12"'],
     ['a fraction', '1.5'],

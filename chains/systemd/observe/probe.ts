@@ -65,7 +65,9 @@ const evaluate = (
 ): ProbeReading => {
   const previousHead = previous?.memory.head ?? null;
   const previousDuty = previous?.memory.lastSigned ?? null;
-  const isSigning = previousDuty === null ? head - progress <= 2 : progress > previousDuty;
+  // The daemon may have had this block before the vantage, at the previous probe.
+  const isSigning =
+    previousDuty === null ? head - progress <= 2 : progress > previousDuty || progress >= head;
   if (previous !== null && previousHead !== null && head <= previousHead) {
     // The daemon may get a block after the vantage, and the next one may be an hour away.
     const caughtUp = isSigning && ({ observation: 'signing', lastSigned: progress } as const);
