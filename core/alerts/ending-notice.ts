@@ -1,7 +1,7 @@
 import type { Notice } from '../approvals/notice.ts';
 import { hashJson } from '../canonical.ts';
 import { getNodeName } from '../config/node-names.ts';
-import type { Attempt } from '../failover/attempts.ts';
+import { isByWatch, type Attempt } from '../failover/attempts.ts';
 import { isDrainMove } from '../failover/execution-names.ts';
 import { isThrowaway } from '../self-test/ids.ts';
 import { getOngoingOutage, getOutagePage, outageStages } from '../watch/outage.ts';
@@ -11,17 +11,23 @@ import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 
 /** How the end of an execution reaches the destinations. */
 
-/** An execution that fails while the validator is down escalates the incident of that outage. */
+/**
+ * An execution that fails while the validator is down escalates the incident of that outage. So does
+ * a refusal of Watch's request after the first new signature, because it leaves nothing to repair.
+ */
 export const addressFailure = (
   { validator, config, outage }: ValidatorSnapshot,
+  attempt: Attempt,
   { isBack, isMachineLost }: { readonly isBack: boolean; readonly isMachineLost: boolean },
 ): Pick<Notice, 'page' | 'stage' | 'scope'> => {
   const stage = outageStages.failing;
   if (isMachineLost) return { stage };
   const ongoing = getOngoingOutage(outage);
+  const isRefused = isByWatch(attempt) && attempt.end?.name === 'Refused';
+  const isOfOutage = ongoing !== undefined && !isBack && (ongoing.backMs === null || isRefused);
   return {
     ...(config && { scope: getScope(config) }),
-    ...(!isBack && ongoing?.backMs === null && { page: getOutagePage(validator, ongoing), stage }),
+    ...(isOfOutage && { page: getOutagePage(validator, ongoing), stage }),
   };
 };
 

@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { chainLabel } from '../../core/config/config.ts';
+import { watchPrincipal } from '../../core/failover/attempts.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
+import { getOutagePage } from '../../core/watch/outage.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
+import { makeOutage } from '../../test/support/console.ts';
 import {
   amber,
   birch,
@@ -64,6 +68,20 @@ test.each([
     attributes,
     next: `baton ${command} hub-1`,
   });
+});
+
+test.each([
+  ['a refusal while the validator is down', 'Refused', null, true],
+  ['a refusal after its first new signature', 'Refused', 1, true],
+  ['a failure while it is down', 'VerifyFailed', null, true],
+  ['a failure that needs an operator although it signs', 'VerifyFailed', 1, false],
+])("whether the outage's end resolves the page about %s", async (_, name, backMs, isResolved) => {
+  const world = new FakeWorld();
+  const outage = makeOutage({ backMs });
+  await world.records.journal.writeOutage(v, homeVantage, outage, never);
+  const cause = { kind: 'verdict', by: watchPrincipal, reason: 'It is down.' } as const;
+  const paging = await end(world, name, { cause });
+  expect(paging.attributes?.['page']).toBe(isResolved ? getOutagePage(v, outage) : undefined);
 });
 
 test('names no signer if the lease cannot be read', async () => {

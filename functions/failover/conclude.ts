@@ -127,7 +127,10 @@ export const conclude: Task<
   const joined = repeated
     ? { repeated }
     : await joinIncidentPage(deps, { snapshot, attempt, cause: input.cause, isBack }, signal);
-  const address = addressFailure(snapshot, { isBack, isMachineLost: 'incident' in joined });
+  const address = addressFailure(snapshot, attempt, {
+    isBack,
+    isMachineLost: 'incident' in joined,
+  });
   const paging = {
     ...joined,
     attributes: getNoticeAttributes(address),
