@@ -78,7 +78,7 @@ const clearedSpeedUp = 16;
  * round. A denial that is this much older than the outage still belongs to it, unless an operator
  * made the request: that may have been about a validator that still signed.
  */
-const denialMarginMs = 10_000;
+export const denialMarginMs = 10_000;
 
 const isDeniedInOutage = (attempt: Attempt, outage: RetryFacts['outage']): boolean =>
   outage !== null &&

@@ -1,12 +1,16 @@
+import { denialMarginMs } from '../../../core/failover/assess/retry.ts';
+import { isByWatch, isDenied } from '../../../core/failover/attempts.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { amber } from '../../support/core.ts';
 import { formatPlannedFault } from './faults/faults.ts';
 import { checkLiveness, isRecovered, type Liveness } from './checks/liveness.ts';
 import type { Verdict } from './checks/violations.ts';
+import { listAttempts } from './on-call.ts';
 import { inSandbox } from './operator/sandbox.ts';
 import { followAdvice, repair } from './repair.ts';
 import { startRogue } from './faults/rogue.ts';
 import type { OutageKind, ServiceName } from './faults/service-outages.ts';
+import { advance } from './unattended.ts';
 import { World, type WorldOptions } from './world.ts';
 
 /**
@@ -101,6 +105,9 @@ const checkRecovery = async (world: World): Promise<Liveness[]> => {
   const { nextFailure } = world.scenario;
   const first = await requireRecovery(world);
   if (nextFailure === undefined || first[0]?.result !== 'recovered') return first;
+  // Watch takes a failure right after a denial of its request for the outage that was denied.
+  const last = listAttempts(world).at(-1);
+  if (last && isByWatch(last) && isDenied(last)) await advance(world, denialMarginMs);
   world.injectFault(world.lease().holder, nextFailure, 1e9);
   return [...first, ...(await requireRecovery(world))];
 };
