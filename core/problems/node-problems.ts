@@ -66,7 +66,7 @@ const adviseOnSilence = (snapshot: ValidatorSnapshot, node: NodeView): Advice =>
   const { name, id } = node;
   const waitMs = getTakeoverWait(snapshot.reports[id])?.remainingMs;
   const text = waitMs
-    ? `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Only if it stays silent, on ${name}:`
+    ? `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Start the machine if it is down. Otherwise, only if the guard stays silent, on ${name}:`
     : `The guard of ${name} is silent. Start the machine if it is down, and otherwise run on ${name}:`;
   return { text, command: getRestartCommand(snapshot.validator) };
 };
