@@ -14,7 +14,7 @@ import { failover } from '../../../cli/operations/move/failover.ts';
 import { lowerFloor } from '../../../cli/operations/move/lower-floor.ts';
 import { resume } from '../../../cli/operations/pause/pause.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { switchedOff } from './attester.ts';
+import { startable } from './attester.ts';
 import type { Deployment } from './checks/exemptions.ts';
 import type { Lambda } from './cloud/lambda.ts';
 import { statementFile } from './node/guard-run.ts';
@@ -114,7 +114,8 @@ const runBaton = (desk: Desk, { command, text }: Step): Promise<CommandResult> |
 const runOnNode = (desk: Desk, { command, text }: Step): void => {
   const name = [...`${text} ${command}`.matchAll(/\bon ([\w-]+):/gi)].at(-1)?.[1];
   const machine = findMachine(desk, name);
-  if (machine && /\bStart\b.*\bdown\b/.test(text) && switchedOff.delete(machine)) machine.boot();
+  const isToStart = machine && !machine.up && /\bStart\b.*\bdown\b/.test(text);
+  if (isToStart && startable.delete(machine)) machine.boot();
   if (!machine?.up) return;
   // It is true, because no copy of a machine runs once the faults have ended.
   const writer = /^echo (\w+) \| sudo tee \S+\/ended$/.exec(command)?.[1];

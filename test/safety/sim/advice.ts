@@ -1,13 +1,14 @@
 import { BatonError } from '../../../core/errors.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { runStep, type Desk, type Step } from './advice-commands.ts';
+import { startable } from './attester.ts';
 import { hasUsableNode } from './checks/exemptions.ts';
 import { describeState, isRecovered, type LivenessRun } from './checks/liveness.ts';
 
 /**
  * An operator who knows only `baton status`, and does what Baton prints as the next step. They repair
- * no machine, start only one that they have switched off, and state only what is true. Wherever a node
- * works, the validator must sign again.
+ * no machine, start only one that ran when they began or that they have switched off, and state only
+ * what is true. Wherever a node works, the validator must sign again.
  */
 
 const maxAdviceMs = 600_000;
@@ -50,6 +51,7 @@ export const requireAdviceWorks = async (
 ): Promise<boolean> => {
   const isOver = (): boolean => checker.isUnsafe || isRecovered(desk.inspect());
   if (isOver() || !hasUsableNode(desk.inspect())) return false;
+  for (const machine of desk.inspect().machines.values()) if (machine.up) startable.add(machine);
   const operator = desk.operators.newProcess();
   const work = async (): Promise<never> => {
     for (let poll = 0; ; poll += 1) {

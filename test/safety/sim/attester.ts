@@ -40,11 +40,11 @@ export const runFenceCommand = (
 };
 
 /** Nothing is wrong with these machines, so the operator can switch them on again. */
-export const switchedOff = new WeakSet<Machine>();
+export const startable = new WeakSet<Machine>();
 
 export const followRequest: Attester = (machine, request, attest) => {
   const powerOff = (): void => {
-    if (machine.up) switchedOff.add(machine);
+    if (machine.up) startable.add(machine);
     if (machine.power !== 'stopped') machine.pullPlug();
     attest('off');
   };

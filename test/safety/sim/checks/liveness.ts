@@ -66,12 +66,18 @@ export const describeState = ({ config, lease, machines, executions }: Deploymen
   ].join('. ');
 };
 
+/** A fault has begun to stop it, and its guard may still report that it is ready. */
+const hasDyingMachine = ({ machines, ec2 }: Deployment): boolean =>
+  [...machines.values()].some(
+    (machine) => machine.power === 'stopping' && !ec2.isStoppedOnRequest(machine),
+  );
+
 /** Returns a function that is polled with one validator's state until it returns a result. */
 const followValidator = (
   scheduler: Scheduler,
 ): ((deployment: Deployment, elapsedMs: number) => Liveness | null) => {
   const untilMs = scheduler.nowMs + maxRecoveryMs;
-  const lastFaultMs = scheduler.findLastDueMs(lateFaults, untilMs);
+  let lastFaultMs = scheduler.findLastDueMs(lateFaults, untilMs);
   const lastReturnMs = scheduler.findLastDueMs(machineEvents, untilMs);
   /** An execution that began before the last fault may act on what it saw then. */
   const isCalm = ({ executions }: Deployment): boolean =>
@@ -82,6 +88,7 @@ const followValidator = (
   return (deployment, elapsedMs) => {
     if (isRecovered(deployment)) return { result: 'recovered', afterMs: elapsedMs };
     if (elapsedMs >= maxRecoveryMs) return { result: 'stuck' };
+    if (hasDyingMachine(deployment)) lastFaultMs = Math.max(lastFaultMs, scheduler.nowMs + pollMs);
     const exemption = findExemption(deployment, listForfeited?.(deployment));
     if (exemption === null) {
       if (isCalm(deployment)) listForfeited ??= holdResponsible(deployment);

@@ -80,6 +80,7 @@ test.each([
   ['an incident stays open after a denial, if Assess could not record its attempt', 270_102_671],
   ['the same, if the request came before Watch had recorded the outage', 270_103_547],
   ['the advice undoes a fence that a restored table does not know of', 270_104_632],
+  ['the advice covers a machine that dies while its guard waits to take over', 270_104_703],
 ])('%s', async (_, seed) => {
   expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
 });
