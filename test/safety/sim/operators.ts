@@ -117,6 +117,8 @@ interface OperatorWorld {
   readonly keyId: string;
   readonly checker: Pick<InvariantChecker, 'onOutput'>;
   readonly machines: ReadonlyMap<string, Machine>;
+  /** Set if there may be several. `machines` are then only the first one's. */
+  readonly validators?: readonly (Pick<OperatorWorld, 'machines'> & { readonly id: string })[];
   readonly scenario: Pick<Setup, 'attests' | 'answerers' | 'approveAfterMs'>;
   readonly switches: { readonly falseAttestation: boolean };
   readonly healing: boolean;
@@ -287,8 +289,9 @@ export class Operators {
   }
 
   attest(record: WaitingRecord): void {
-    const { random, scheduler, switches } = this.#world;
-    const machine = record.node === undefined ? undefined : this.#world.machines.get(record.node);
+    const { random, scheduler, switches, validators } = this.#world;
+    const { machines } = validators?.find(({ id }) => id === record.validator) ?? this.#world;
+    const machine = record.node === undefined ? undefined : machines.get(record.node);
     if (!machine) return;
     const state = (fact: AttestedFact): void => {
       const statement = formatFact(fact, machine.name);
