@@ -1,3 +1,4 @@
+import { reportsDistress } from '../compat/legacy-text.ts';
 import { getNodeName } from '../config/node-names.ts';
 import { findAwaitedProof } from '../failover/readiness/observations.ts';
 import { explainNotReady, moveKinds } from '../failover/readiness/standby.ts';
@@ -39,7 +40,11 @@ export const describeQuarantine = (snapshot: ValidatorSnapshot, node: NodeId): R
   // A node that works, but on which the rejoin document cannot run, would stay there for good.
   const isStuck = progress?.hasFailedStart === true && explainUnfit(snapshot, node) === null;
   if (isExpected && !isStuck) {
-    return { text: `${text} It rejoins by itself once it works.`, command: null, isExpected };
+    // Its guard may have stopped it, as one that could sign with a key of its own.
+    const isDown = reportsDistress(snapshot.reports[node], 'ValidatorDown');
+    const remedy = isDown ? ' If its unit is stopped, start the client.' : '';
+    const outlook = `${text} It rejoins by itself once it works.${remedy}`;
+    return { text: outlook, command: null, isExpected };
   }
   const command = `baton readmit ${validator} ${name}`;
   return { text: `${text} If you know that it works:`, command, isExpected };

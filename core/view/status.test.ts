@@ -295,6 +295,17 @@ describe('the cause is shown', () => {
     ).toEqual(wording('birch', 'it is powered off'));
   });
   test.each([
+    ['ValidatorDown: the node has not responded for 15 s.', true],
+    [null, false],
+  ])('with the remedy, when a node in quarantine reports %s', (distress, advisesStart) => {
+    const texts = listTexts({
+      quarantined: [birch],
+      reports: { [amber]: makeReport(), [birch]: { ...standby, distress } },
+      rejoins: { [birch]: { obstacle: 'it is not ready', needsOperator: false } },
+    });
+    expect(texts.includes('start the client')).toBe(advisesStart);
+  });
+  test.each([
     ['chain.chainId', { chain: { ...makeConfig().chain, chainId: 'other' } }],
     ['onControlPlaneLoss', { onControlPlaneLoss: 'hold' }],
   ])("when a standby's file differs in %s", (setting, changes) => {
