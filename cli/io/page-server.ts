@@ -58,7 +58,7 @@ export interface PageServerOptions {
   readonly getPollMs: () => DurationMs;
 }
 
-const formatEvent = (name: string, data: string): string =>
+export const formatEvent = (name: string, data: string): string =>
   `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
 
 /** Only the path and the query of the result are used. */

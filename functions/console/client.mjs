@@ -146,17 +146,23 @@ const restoreFocus = (name, selection) => {
 };
 
 // Changes only what differs, so that an update keeps the scroll position, the selected text and an
-// open drop-down list.
+// open drop-down list. An element with an id never becomes another one, or the focus and a click
+// that is under way would go to its neighbour.
 const patchChildren = (shown, wanted) => {
-  const before = [...shown.childNodes];
-  const after = [...wanted.childNodes];
-  for (const extra of before.slice(after.length)) extra.remove();
-  for (const [index, next] of after.entries()) {
-    const node = before[index];
-    if (!node) shown.append(next);
-    else if (node.nodeName !== next.nodeName) node.replaceWith(next);
+  const unused = [...shown.childNodes];
+  for (const next of [...wanted.childNodes]) {
+    const index = next.id ? unused.findIndex(({ id }) => id === next.id) : 0;
+    const isNew = index === -1 || unused.length === 0 || (!next.id && unused[0].id);
+    if (isNew) {
+      shown.insertBefore(next, unused[0] ?? null);
+      continue;
+    }
+    for (const skipped of unused.splice(0, index)) skipped.remove();
+    const node = unused.shift();
+    if (node.nodeName !== next.nodeName) node.replaceWith(next);
     else if (!node.isEqualNode(next)) patchNode(node, next);
   }
+  for (const extra of unused) extra.remove();
 };
 
 const patchNode = (node, next) => {

@@ -4,11 +4,18 @@ import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { buildFailoverView } from '../../../functions/console/failover-view.ts';
 import { buildFleetView } from '../../../functions/console/fleet-view.ts';
-import { renderDocument, styleSheet, type PageView } from '../../../functions/console/page.ts';
+import { renderFrame } from '../../../functions/console/frame.ts';
+import { toHtmlString } from '../../../functions/console/html.ts';
+import {
+  renderDocument,
+  styleSheet,
+  toPage,
+  type PageView,
+} from '../../../functions/console/page.ts';
 import { buildValidatorView } from '../../../functions/console/validator-view.ts';
 import type { ValidatorSnapshot } from '../../../core/problems/snapshot.ts';
 import { parsePageRequest } from '../../../cli/operations/sandbox/web/server.ts';
-import { headers } from '../../../cli/io/page-server.ts';
+import { formatEvent, headers } from '../../../cli/io/page-server.ts';
 import { makeDrainViews, makeFailoverEvents, nowMs } from '../../support/console.ts';
 import { collectPageErrors } from './chromium.ts';
 
@@ -91,6 +98,28 @@ export const openTab = async (
     return give('text/html', renderDocument(buildPage(snapshots, address), null));
   });
   return { page, pageErrors, context };
+};
+
+/** Opens the page of a validator. @returns a function that sends it one live update. */
+export const openLivePage = async (
+  page: Page,
+  before: ValidatorSnapshot,
+): Promise<(after: ValidatorSnapshot) => void> => {
+  const address = new URL(`/validator/${before.validator}`, origin);
+  const { promise: updated, resolve: update } = Promise.withResolvers<ValidatorSnapshot>();
+  await page.route(address.href, (route) =>
+    route.fulfill({
+      contentType: 'text/html',
+      body: renderDocument(buildPage([before], address), '/events'),
+    }),
+  );
+  await page.route(`${origin}/events`, async (route) => {
+    const frame = renderFrame({ kind: 'page' }, toPage(buildPage([await updated], address)));
+    const body = formatEvent('page', toHtmlString(frame)) + formatEvent('end', '');
+    await route.fulfill({ contentType: 'text/event-stream', body });
+  });
+  await page.goto(address.href);
+  return update;
 };
 
 /** axe's violations of every severity, by rule and location. */

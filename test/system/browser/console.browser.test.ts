@@ -9,6 +9,7 @@ import {
   findAllViolations,
   origin,
   measureOverflow,
+  openLivePage,
   openTab,
   buildPage,
   type Appearance,
@@ -144,6 +145,26 @@ describe('by keyboard', () => {
     expect(await page.getByRole('heading', { level: 1 }).innerText()).toContain(
       '5 of 12 validators are down',
     );
+    await context.close();
+  });
+  test.each([
+    ['healthy', 'approval'],
+    ['approval', 'healthy'],
+    ['never', 'dead'],
+    ['broken', 'fencing'],
+  ])('a live update from %s to %s keeps the focus on its fold', async (from, to) => {
+    const after = states[to]('hub-1');
+    const { page, pageErrors, context } = await openTab(browser, [after]);
+    await page.goto(`${origin}/validator/hub-1`);
+    const wanted = await page.locator('main').innerHTML();
+    const update = await openLivePage(page, states[from]('hub-1'));
+    await page.getByText('Lease and guard reports').focus();
+    update(after);
+    await expect.poll(() => page.locator('main').innerHTML(), { timeout: 10_000 }).toBe(wanted);
+    expect(await page.evaluate('document.activeElement.textContent')).toBe(
+      'Lease and guard reports',
+    );
+    expect(pageErrors).toEqual([]);
     await context.close();
   });
   test('the first tab stop skips the header', async () => {
