@@ -55,6 +55,7 @@ export const toEnvironment = (deployment: Deployment): Environment => {
     watch: async () => {
       await deploy(deployment);
       await waitForSigners(environment, [amber.name]);
+      await setUp.beforeWatch?.();
       await watch(deployment);
     },
     handOver: async () => {

@@ -81,6 +81,8 @@ export interface SetUp extends Witness {
   writeFiles?(): void | Promise<void>;
   /** Installs the client as it runs before Baton. Only amber has the key. */
   installClient(machine: Machine): Promise<void>;
+  /** Waits until the client's record on the chain no longer shows that it has joined late. */
+  beforeWatch?(): Promise<void>;
   /** What the guide asks for on a machine once it has its guard. */
   afterGuard?(machine: Machine): Promise<void>;
   /** What the guide asks for on amber just before the hand-over command. */

@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { callRpc } from '../../../../../chains/shared/rpc/rpc.ts';
-import { fetchGenesisHash } from '../../../../../chains/solana/protocol/node-rpc.ts';
+import { fetchEpoch, fetchGenesisHash } from '../../../../../chains/solana/protocol/node-rpc.ts';
 import { agaveFiles } from '../../../clients/solana-build.ts';
 import {
   getRpcUrl,
@@ -27,9 +27,18 @@ import type { SetUpOptions, Witness } from '../set-up.ts';
 const command = '/home/sol/bin/agave-validator';
 /** A probe gives a vote as long to land. */
 const landingSlots = 8;
+/** A vote earns its credits when it is rooted, this much later. */
+const rootSlots = 32;
 
 const waitForSlot = (slot: number): Promise<boolean> =>
   waitFor(`slot ${slot}`, async () => (await readSlot('leader')) >= slot);
+
+/** The first epochs are short, so a validator that joins in one earns only a part of its credits. */
+const waitForNextEpoch = async (): Promise<void> => {
+  await waitForSlot((await readSlot('leader')) + rootSlots);
+  const { end } = await fetchEpoch(callRpc, getRpcUrl('leader'), rpcTimeout());
+  await waitForSlot(end + landingSlots);
+};
 
 const createWitness = (machines: readonly Machine[]): Witness => ({
   findSigners: async () => {
@@ -55,6 +64,7 @@ export const startAgaveCluster = async ({ dir }: SetUpOptions) => {
   const machines: Machine[] = [];
   return {
     ...createWitness(machines),
+    beforeWatch: waitForNextEpoch,
     genesisHash: await fetchGenesisHash(callRpc, getRpcUrl('leader'), rpcTimeout()),
     voteAccount: keys.voter.address,
     identity: keys.staked,
