@@ -4,12 +4,28 @@ import { getNodeName } from '../config/node-names.ts';
 import { isByWatch, type Attempt } from '../failover/attempts.ts';
 import { isDrainMove } from '../failover/execution-names.ts';
 import { isThrowaway } from '../self-test/ids.ts';
-import { getOngoingOutage, getOutagePage, outageStages } from '../watch/outage.ts';
+import { getOngoingOutage, getOutagePage, outageStages, type Outage } from '../watch/outage.ts';
 import { formatDowntime } from '../view/downtime.ts';
 import { getScope, nameWithChain } from './scope.ts';
 import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 
 /** How the end of an execution reaches the destinations. */
+
+const hasEndedSince = (outage: Outage, startedMs: number): boolean =>
+  outage.state === 'healthy' && (outage.backMs ?? -Infinity) >= startedMs;
+
+const isRefusalToWatch = (attempt: Attempt): boolean =>
+  isByWatch(attempt) && attempt.end?.name === 'Refused';
+
+/** Its outage is over, so there is nothing to repair, and nobody would resolve a page about it. */
+export const isObsoleteRefusal = (
+  { lease, outage }: ValidatorSnapshot,
+  attempt: Attempt,
+): boolean =>
+  isRefusalToWatch(attempt) &&
+  lease?.phase === 'HELD' &&
+  outage !== undefined &&
+  hasEndedSince(outage, attempt.startedMs);
 
 /**
  * An execution that fails while the validator is down escalates the incident of that outage. So does
@@ -23,8 +39,8 @@ export const addressFailure = (
   const stage = outageStages.failing;
   if (isMachineLost) return { stage };
   const ongoing = getOngoingOutage(outage);
-  const isRefused = isByWatch(attempt) && attempt.end?.name === 'Refused';
-  const isOfOutage = ongoing !== undefined && !isBack && (ongoing.backMs === null || isRefused);
+  const isOfOutage =
+    ongoing !== undefined && !isBack && (ongoing.backMs === null || isRefusalToWatch(attempt));
   return {
     ...(config && { scope: getScope(config) }),
     ...(isOfOutage && { page: getOutagePage(validator, ongoing), stage }),
@@ -46,7 +62,7 @@ export const buildMoveReport = (
   const own = lease?.claim === execution ? lease : undefined;
   const outcome = own ? `signs on ${getNodeName(snapshot, own.holder)}` : 'has moved';
   // Closes the incident too, in case the watcher that saw its end could not.
-  const hasEnded = outage?.state === 'healthy' && (outage.backMs ?? -Infinity) >= startedMs;
+  const hasEnded = outage !== undefined && hasEndedSince(outage, startedMs);
   const lines = [
     end.what,
     end.downMs !== null && formatDowntime(end.downMs),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { chainLabel } from '../../core/config/config.ts';
-import { watchPrincipal } from '../../core/failover/attempts.ts';
+import { createAttempt, watchPrincipal } from '../../core/failover/attempts.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
 import { getOutagePage } from '../../core/watch/outage.ts';
@@ -83,6 +83,30 @@ test.each([
   const paging = await end(world, name, { cause });
   expect(paging.attributes?.['page']).toBe(isResolved ? getOutagePage(v, outage) : undefined);
 });
+
+test.each([
+  ['a refusal, after its outage has ended', 'Refused', 'healthy', 1, undefined, true],
+  ['a refusal, during its outage', 'Refused', 'failing', 1, undefined, false],
+  ['a refusal, before Watch has recorded its outage', 'Refused', 'healthy', -1, undefined, false],
+  ['a refusal to finish a term', 'Refused', 'healthy', 1, fencing(), false],
+  ['a failure, after its outage has ended', 'VerifyFailed', 'healthy', 1, undefined, false],
+] as const)(
+  'whether nobody is paged about %s',
+  async (_, name, state, backAfterMs, lease, isQuiet) => {
+    const world = Object.assign(new FakeWorld(), lease && { lease });
+    const cause = { kind: 'verdict', by: watchPrincipal, reason: 'It is down.' } as const;
+    const startedMs = world.clock.epochMs() - 60_000;
+    const { journal } = world.records;
+    await journal.recordAttempt(
+      v,
+      createAttempt({ execution: run('one'), cause }, startedMs),
+      never,
+    );
+    const outage = makeOutage({ state, backMs: startedMs + backAfterMs });
+    await journal.writeOutage(v, homeVantage, outage, never);
+    expect((await end(world, name, { cause })).repeated ?? false).toBe(isQuiet);
+  },
+);
 
 test('names no signer if the lease cannot be read', async () => {
   const world = new FakeWorld();

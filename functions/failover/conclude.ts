@@ -17,7 +17,11 @@ import type { ExecutionName } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { measureDowntimeMs } from '../../core/view/downtime.ts';
-import { addressFailure, buildMoveReport } from '../../core/alerts/ending-notice.ts';
+import {
+  addressFailure,
+  buildMoveReport,
+  isObsoleteRefusal,
+} from '../../core/alerts/ending-notice.ts';
 import { getOutlook } from '../../core/problems/outlook.ts';
 import { getScope } from '../../core/alerts/scope.ts';
 import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
@@ -104,7 +108,8 @@ export const conclude: Task<
     await deps.notify.send({ ...buildClosingNotice(open, summary), ...scope }, signal);
   }
   const started = snapshot.attempts.find((entry) => entry.execution === execution);
-  const report = buildMoveReport(snapshot, { ...attempt, ...started, end });
+  const recorded = { ...attempt, ...started, end };
+  const report = buildMoveReport(snapshot, recorded);
   if (report) await deps.notify.send(report, signal);
 
   // The snapshot as it will be once this execution has ended.
@@ -123,6 +128,7 @@ export const conclude: Task<
   const isBack = sawSignatures && finalSnapshot.lease?.phase === 'HELD';
   const repeated =
     isReportedByDrain(attempt, snapshot.lease) ||
+    isObsoleteRefusal(snapshot, recorded) ||
     (!isBack && repeatsEarlierEnd(finalSnapshot.attempts, execution));
   const joined = repeated
     ? { repeated }

@@ -368,8 +368,8 @@ export const conclude = {
     /** The downtime, if the validator was down and signs again. */
     downMs: z.number().optional(),
     /**
-     * An earlier try, or another validator of the same lost machine, ended like this, so operators
-     * are not paged again.
+     * Operators are not paged: an earlier try, or another validator of the same lost machine, ended
+     * like this, or the refused failover is no longer needed.
      */
     repeated: z.literal(true).optional(),
     /** Further attributes of the notice, if the workflow sends one. */
