@@ -187,11 +187,22 @@ const formatGrid = (cells: readonly Cell[]): string => {
   return formatMarkdown(['tool', ...scenarios], rows);
 };
 
-/** The scenarios in which a machine or the signer is lost, or is moved. */
+/** The scenarios in which a machine or the signer is lost for good. */
 const fastPage = (cells: readonly Cell[], runInfo: RunInfo): string => `## With tuned timing
 
 Here Baton and Pacemaker probe four times a second. A cell shows the median downtime in seconds.
 See [the method](../../bench/README.md#the-method-of-benchfailover).
+
+${formatGrid(cells)}
+
+${formatRunInfo(runInfo)}
+`;
+
+/** The scenarios after which the old node could sign at once. */
+const healthyScenarios: readonly string[] = ['kill', 'planned'];
+
+const healthyPage = (cells: readonly Cell[], runInfo: RunInfo): string =>
+  `With the same timing, \`kill\` ends the signer's process on a healthy machine, and \`planned\` is a planned move:
 
 ${formatGrid(cells)}
 
@@ -247,9 +258,11 @@ export const buildSections = (
   isSlow: (scenario: string) => boolean,
 ): Readonly<Record<string, string>> => {
   const slow = cells.filter(({ scenario }) => isSlow(scenario));
-  const fast = cells.filter(({ scenario }) => !isSlow(scenario));
+  const healthy = cells.filter(({ scenario }) => healthyScenarios.includes(scenario));
+  const fast = cells.filter((cell) => !slow.includes(cell) && !healthy.includes(cell));
   return {
     ...(fast.length === 0 ? {} : { failover: fastPage(fast, runInfo) }),
+    ...(healthy.length === 0 ? {} : { 'failover-healthy': healthyPage(healthy, runInfo) }),
     ...(slow.length === 0 ? {} : { 'failover-back': slowPage(slow, runInfo) }),
   };
 };
