@@ -24,7 +24,7 @@ const session = `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId
 </Credentials></AssumeRoleResult></AssumeRoleResponse>`;
 
 /** DynamoDB and STS over TLS. Both reject the access key `expired`, each with its own error. */
-const startAws = async ({ trusted = true } = {}) => {
+const startAws = async ({ trusted = true, body = '{}' } = {}) => {
   const certificate = createSelfSigned();
   const server = new TlsServer(certificate, ({ headers }, response) => {
     const isSts = headers['x-amz-target'] === undefined;
@@ -32,7 +32,7 @@ const startAws = async ({ trusted = true } = {}) => {
     const rejection = isSts
       ? '<ErrorResponse><Error><Code>ExpiredToken</Code></Error></ErrorResponse>'
       : '{"__type":"com.amazon.coral.service#ExpiredTokenException"}';
-    const success = isSts ? session : '{}';
+    const success = isSts ? session : body;
     response.writeHead(isExpired ? 400 : 200).end(isExpired ? rejection : success);
   });
   await server.start();
@@ -165,6 +165,14 @@ describe('behind a proxy', () => {
     expect(await read()).toBe(true);
     expect(logs).toEqual([wording('https_proxy')]);
   });
+});
+
+test('a response that is not from AWS is named as the cause, and never logged', async () => {
+  await startAws({ body: '<html>Blocked by policy</html>' });
+  const { logs, read } = startGuard();
+  expect(await read()).toBe(false);
+  expect(logs).toEqual([wording('SyntaxError', 'AWS_ENDPOINT_URL')]);
+  expect(logs.join()).not.toContain('Blocked');
 });
 
 test.each([

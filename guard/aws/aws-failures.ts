@@ -30,6 +30,7 @@ const advice: readonly (readonly [RegExp, string])[] = [
     /CERT|^UNABLE_TO_VERIFY/,
     'The TLS certificate is not trusted. If a proxy inspects TLS, exempt AWS from that, because keys travel on these connections.',
   ],
+  [/^SyntaxError$/, 'The response is not from AWS. Check https_proxy and AWS_ENDPOINT_URL.'],
   [/^(ENOTFOUND|EAI_AGAIN)$/, 'The host name does not resolve. Check DNS and https_proxy.'],
   [
     /^(TimeoutError|E[A-Z]+)$/,
