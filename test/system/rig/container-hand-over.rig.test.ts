@@ -12,7 +12,17 @@ import { amber } from '../../support/core.ts';
 import { chainRoot, publicKeys, secrets } from '../../support/chains/ethereum.ts';
 import { installEthereum } from '../ethereum/prysm/install.ts';
 import { installCompose } from './compose.ts';
-import { limitMs, machine, root, setUp, sh, table, tearDown, write } from './container-machine.ts';
+import {
+  awsEnvironment,
+  limitMs,
+  machine,
+  root,
+  setUp,
+  sh,
+  table,
+  tearDown,
+  write,
+} from './container-machine.ts';
 
 /**
  * The hand-over and its way back for real Prysm and CometBFT in containers. Prysm is laid out as by
@@ -64,8 +74,7 @@ const install = (name: string) =>
     `sh /share/guard/install.sh --validator ${name} --unit ${name}.service --config /root/${name}.json --keep-running`,
   );
 const toCommand = (name: string, options: string) =>
-  `AWS_ENDPOINT_URL=http://127.0.0.1:8000 AWS_EC2_METADATA_DISABLED=true AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none \\
-  /opt/baton/${name}/current/install.sh --validator ${name} --unit ${name}.service ${options}`;
+  `${awsEnvironment} /opt/baton/${name}/current/install.sh --validator ${name} --unit ${name}.service ${options}`;
 /** What `baton protect` learns of the unit. */
 const discover = async (name: string, query: DiscoveryQuery) => {
   const output = await sh(`/opt/baton/${name}/current/run --discover '${JSON.stringify(query)}'`);
@@ -347,9 +356,9 @@ describe('CometBFT, with its home in a volume', () => {
     await expectSigning();
     await install(name);
     await expectInventory(name, 'own');
-    expect(await machine.run(toCommand(name, '--hand-over'), {}, limitMs)).toMatchObject({
-      exitCode: 4,
-    });
+    const refusal = await machine.run(toCommand(name, '--hand-over 2>&1'), {}, limitMs);
+    expect(refusal.stdout).toContain('/run/comet');
+    expect(refusal.exitCode).toBe(4);
     expect(await describeSetup()).toBe(original);
     await expectSigning();
   });

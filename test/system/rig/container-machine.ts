@@ -10,11 +10,12 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
 import { createTestClient } from '../../integration/dynamodb/harness.ts';
+import { startRefusingKms, type RefusingKms } from './kms.ts';
 import { RigMachine } from './machine.ts';
 import { removeGroup } from './node.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
 
-/** A test file's one machine, with docker, podman, a table, and the guard in /share/guard. */
+/** A test file's one machine, with docker, podman, a table, KMS, and the guard in /share/guard. */
 
 const packages = `systemd systemd-sysv dbus procps podman containernetworking-plugins netavark runc
   busybox-static docker.io docker-compose podman-compose uidmap`.split(/\s+/);
@@ -26,7 +27,10 @@ export const root = join(dir, 'root');
 export let machine: RigMachine;
 let dynamo: LocalDynamo;
 export let table: Table;
-let relay: Server;
+let kms: RefusingKms;
+/** The variables with which a program on the machine reaches the table and KMS. */
+export let awsEnvironment: string;
+const relays: Server[] = [];
 
 export const write = (path: string, text: string, mode = 0o644) => {
   mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -47,25 +51,35 @@ export const boot = async () => {
   });
 };
 
-/** The machine has no network, so its guards reach the table through a unix socket. */
-const serveTable = async () => {
-  dynamo = await startDynamo('baton');
-  table = { client: createTestClient(dynamo.endpoint), table: 'baton' };
-  relay = createServer((inner) => {
-    const outer = connect(Number(new URL(dynamo.endpoint).port), '127.0.0.1');
+/** The machine has no network, so it reaches a service through a unix socket. @returns its URL there. */
+const relay = async (name: string, endpoint: string, port: number) => {
+  const server = createServer((inner) => {
+    const outer = connect(Number(new URL(endpoint).port), '127.0.0.1');
     inner.on('error', () => outer.destroy()).pipe(outer);
     outer.on('error', () => inner.destroy()).pipe(inner);
-  }).listen(join(dir, 'share/table.sock'));
-  await once(relay, 'listening');
-  write('etc/systemd/system/table.socket', '[Socket]\nListenStream=127.0.0.1:8000\n');
+  }).listen(join(dir, `share/${name}.sock`));
+  relays.push(server);
+  await once(server, 'listening');
+  write(`etc/systemd/system/${name}.socket`, `[Socket]\nListenStream=127.0.0.1:${port}\n`);
   write(
-    'etc/systemd/system/table.service',
-    '[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd /share/table.sock\n',
+    `etc/systemd/system/${name}.service`,
+    `[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd /share/${name}.sock\n`,
   );
+  return `http://127.0.0.1:${port}`;
+};
+
+const serveAws = async () => {
+  dynamo = await startDynamo('baton');
+  kms = await startRefusingKms();
+  table = { client: createTestClient(dynamo.endpoint), table: 'baton' };
+  awsEnvironment = [
+    `AWS_ENDPOINT_URL=${await relay('table', dynamo.endpoint, 8_000)}`,
+    `AWS_ENDPOINT_URL_KMS=${await relay('kms', kms.endpoint, 8_001)}`,
+    `AWS_ACCESS_KEY_ID=${kms.accessKeyId} AWS_SECRET_ACCESS_KEY=none AWS_EC2_METADATA_DISABLED=true`,
+  ].join(' ');
   write(
     'etc/systemd/system/baton-guard@.service.d/aws.conf',
-    `[Service]\nEnvironment=AWS_ENDPOINT_URL=http://127.0.0.1:8000 AWS_EC2_METADATA_DISABLED=true
-Environment=AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none\n`,
+    `[Service]\nEnvironment=${awsEnvironment}\n`,
   );
 };
 
@@ -79,7 +93,7 @@ export const setUp = async () => {
   const layers = `lowerdir=${base},upperdir=${dir}/disk/upper,workdir=${dir}/disk/work`;
   execFileSync('mount', ['-t', 'overlay', 'overlay', '-o', layers, root]);
   await bundleGuard({ outdir: join(dir, 'share/guard') });
-  await serveTable();
+  await serveAws();
   const storage = '[storage]\ndriver="vfs"\n';
   write(
     'etc/containers/storage.conf',
@@ -91,13 +105,14 @@ export const setUp = async () => {
     '[containers]\npids_limit=0\ndefault_sysctls=[]\ndefault_ulimits=[]\n[engine]\nruntime="runc"\n',
   );
   await boot();
-  await sh('systemctl start table.socket');
+  await sh('systemctl start table.socket kms.socket');
 };
 
 export const tearDown = async () => {
   await machine.powerOff();
-  relay.close();
+  for (const server of relays) server.close();
   await dynamo.close();
+  await kms.close();
   execFileSync('umount', [root, join(dir, 'disk')]);
   rmSync(dir, { recursive: true, force: true });
   removeGroup(group);

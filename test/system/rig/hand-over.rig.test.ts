@@ -11,6 +11,7 @@ import { endClaim, type Lease } from '../../../core/safety/lease.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
 import { amber, birch, fencing, makeLease, proof } from '../../support/core.ts';
+import { startRefusingKms, type RefusingKms } from './kms.ts';
 import { RigMachine } from './machine.ts';
 import { removeGroup } from './node.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
@@ -27,6 +28,7 @@ vi.setConfig({ testTimeout: 2 * limitMs });
 const dir = mkdtempSync(join(tmpdir(), 'hand-over-'));
 let machine: RigMachine;
 let dynamo: LocalDynamo;
+let kms: RefusingKms;
 let table: Table;
 
 const sh = async (script: string): Promise<string> =>
@@ -64,6 +66,7 @@ beforeAll(async () => {
   if (missing !== null) throw new Error(`The rig cannot run here: ${missing}`);
   await bundleGuard({ outdir: join(dir, 'guard') });
   dynamo = await startDynamo();
+  kms = await startRefusingKms();
   const client = new DynamoDBClient({ ...localCredentials, endpoint: dynamo.endpoint });
   table = { client, table: 'baton' };
   const cometbft = process.env['BATON_COMETBFT'] ?? join(root, '.cache', 'bin', 'cometbft');
@@ -74,9 +77,8 @@ beforeAll(async () => {
     binds: [`${dir}:/files`, `${process.execPath}:/usr/bin/node`, `${cometbft}:/usr/bin/cometbft`],
     sharedIn: basename(dir),
   });
-  // Every service has the table's address, so that a request for a key is refused there.
-  await sh(`useradd -m gaia; systemctl set-environment AWS_ENDPOINT_URL=${dynamo.endpoint} \
-    AWS_ACCESS_KEY_ID=${localCredentials.credentials.accessKeyId} AWS_SECRET_ACCESS_KEY=local AWS_EC2_METADATA_DISABLED=true
+  await sh(`useradd -m gaia; systemctl set-environment AWS_ENDPOINT_URL=${dynamo.endpoint} AWS_ENDPOINT_URL_KMS=${kms.endpoint} \
+    AWS_ACCESS_KEY_ID=${kms.accessKeyId} AWS_SECRET_ACCESS_KEY=local AWS_EC2_METADATA_DISABLED=true
     printf '[Service]\\nExecStart=/bin/sleep 8888\\n' >/etc/systemd/system/feeder@.service
     systemctl start feeder@hub-1 feeder@hub-2`);
 }, 700_000);
@@ -84,6 +86,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await machine.powerOff();
   await dynamo.close();
+  await kms.close();
   removeGroup(basename(dir));
   rmSync(dir, { recursive: true, force: true });
 }, 60_000);
