@@ -3,6 +3,7 @@ import { hasDistressTrait } from '../compat/legacy-text.ts';
 import { reportsFailedTerm } from './new-holder.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
+import { getLastCoveredHeight, type DutyNumbering } from '../safety/watermark.ts';
 import { isSilentHolder, type Outage, getOngoingOutage } from './outage.ts';
 
 /** Finds the outages that an operator has planned. While one goes as planned, it starts no failover. */
@@ -29,6 +30,13 @@ export const excuseTexts: Readonly<Record<NonNullable<Outage['excuse']>, string>
   HandOver: `The holder is getting ready for its first signature, and has up to ${maxHandOverMs / 60_000} minutes from the enrolment.`,
   PlannedRestart: 'Its client is in a planned restart, which starts no failover unless it fails.',
 };
+
+/** A signature at such a height belongs to this term. */
+export const isAboveWatermark = (
+  height: number,
+  { watermark }: Lease,
+  duty: DutyNumbering,
+): boolean => height > (watermark ? getLastCoveredHeight(watermark, duty) : 0);
 
 const isGettingReady = (report: NodeReport, lease: Lease): boolean =>
   !reportsFailedTerm(report, lease, { startsWithTerm: true }) &&

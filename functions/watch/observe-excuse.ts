@@ -1,8 +1,7 @@
 import { getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getVerifyLimitMs } from '../../core/failover/assess/unsettled.ts';
-import { getLastCoveredHeight } from '../../core/safety/watermark.ts';
-import { findExcuse } from '../../core/watch/excuse.ts';
+import { findExcuse, isAboveWatermark } from '../../core/watch/excuse.ts';
 import { getOngoingOutage, type Outage } from '../../core/watch/outage.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import type { Stored } from './read-stored.ts';
@@ -31,13 +30,12 @@ export const observeExcuse = (
     return { lastSigned, ...(outage?.readyingMs && { readyingMs: outage.readyingMs }) };
   }
   const duty = getDutyNumbering(config);
-  const watermarkHeight = lease.watermark ? getLastCoveredHeight(lease.watermark, duty) : 0;
   const excuse = findExcuse({
     outage,
     lease,
     holder: reports[lease.holder],
-    hasSigned: lastSigned > watermarkHeight,
-    isBelowWatermark: head !== null && head <= watermarkHeight,
+    hasSigned: isAboveWatermark(lastSigned, lease, duty),
+    isBelowWatermark: head !== null && !isAboveWatermark(head, lease, duty),
     signatureMs: getVerifyLimitMs(config, duty),
     nowMs,
   });

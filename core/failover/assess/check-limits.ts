@@ -1,6 +1,8 @@
+import { reportsCrashLoop } from '../../compat/down-kind.ts';
 import { pluralize } from '../../format.ts';
 import type { Lease } from '../../safety/lease.ts';
-import { getRecordedExcuse } from '../../watch/excuse.ts';
+import { getRecordedExcuse, isAboveWatermark } from '../../watch/excuse.ts';
+import { isSilentHolder } from '../../watch/outage.ts';
 import { getLimits, maxUnsignedInARow, type ValidatorLimits } from './validator-limits.ts';
 import type { AssessInput } from './assess-input.ts';
 import {
@@ -17,19 +19,31 @@ import { maxEpochWaitMs } from './unsettled.ts';
 const formatSeconds = (lengthMs: number): string => `${Math.round(lengthMs / 1_000)} s`;
 
 /**
- * The chain shows the misses from before a term until its holder has had a duty. Ethereum keys are
- * enrolled only after they have missed attestations.
+ * Ethereum keys are enrolled only after they have missed attestations. Those misses say nothing
+ * about the first holder until it has signed, crashed or fallen silent.
  */
+const awaitsFirstAttestation = (
+  { duty, outage, reports, nowMs }: AssessInput,
+  lease: Lease,
+): boolean => {
+  if (duty?.kind !== 'eip3076' || lease.term !== 1) return false;
+  const report = reports[lease.holder];
+  const hasSigned = isAboveWatermark(outage?.lastSigned ?? 0, lease, duty);
+  return !hasSigned && !reportsCrashLoop(report) && !isSilentHolder(outage, report, nowMs);
+};
+
+/** The chain shows the misses from before a term until its holder has had a duty. */
 const refuseBeforeFirstDuty = (
-  { config, duty, request, outage, nowMs }: AssessInput,
+  input: AssessInput,
   lease: Lease,
   { verifyEndMs }: ValidatorLimits,
 ): Refusal | null => {
+  const { config, request, outage, nowMs } = input;
   // Watch has applied this itself, from newer facts than its record has.
   const excuse = request.cause.kind === 'alarm' && getRecordedExcuse(outage, nowMs);
   if (excuse) return refuse('CoolDown', excuse.text, `baton status ${config.id}`);
   const agoMs = nowMs - (lease.evidence?.atMs ?? -Infinity);
-  if (duty?.kind === 'eip3076' && lease.term === 1 && agoMs < maxEpochWaitMs) {
+  if (awaitsFirstAttestation(input, lease) && agoMs < maxEpochWaitMs) {
     return refuse(
       'CoolDown',
       `It was enrolled ${formatSeconds(agoMs)} ago. A first attestation can take ${maxEpochWaitMs / 60_000} minutes, and Baton does not move the validator before then.`,

@@ -14,6 +14,8 @@ import {
   withCedar,
   withOneNode,
 } from '../../../test/support/core.ts';
+import { makeOutage } from '../../../test/support/console.ts';
+import { noteReports } from '../../guard/report-age.ts';
 import { epochMs } from '../../safety/time.ts';
 import { byHand, byWatch, makeAssessInput, noApprovers } from '../../../test/support/assess.ts';
 import { wording } from '../../../test/support/message-matchers.ts';
@@ -383,6 +385,14 @@ describe('single preconditions of a request', () => {
   const onward = { first: amber, tried: [birch] };
   const ethereum = { duty: { kind: 'eip3076', slotsPerEpoch: 32 } } as const;
   const provenAgo = (agoMs: number) => ({ evidence: proof({ atMs: nowMs - agoMs }) });
+  // Its watermark covers the slots up to 127.
+  const justEnrolled = {
+    ...ethereum,
+    lease: makeLease({
+      ...provenAgo(60_000),
+      watermark: { kind: 'eip3076', slot: 100, source: 2, target: 3 },
+    }),
+  };
   const releasedAgo = (agoMs: number) => fencing({ phase: 'RELEASED', ...provenAgo(agoMs) });
   const retired = fencing({ claim: run('retired') });
   const watching = { config: makeConfig({ policy: { mode: 'watch' } }) };
@@ -417,6 +427,13 @@ describe('single preconditions of a request', () => {
       'baton status hub-1',
     ],
     [
+      'cool-down',
+      'CoolDown',
+      { ...justEnrolled, outage: makeOutage({ lastSigned: 127 }) },
+      wording('60 s', '30'),
+      'baton status hub-1',
+    ],
+    [
       'circuit-breaker',
       'CircuitBreaker',
       { ...noApprovers, ...unsigned, ...settledAt(999) },
@@ -438,6 +455,31 @@ describe('single preconditions of a request', () => {
       'cool-down',
       'a first attestation has had its time',
       { ...ethereum, lease: makeLease(provenAgo(1_800_000)) },
+    ],
+    [
+      'cool-down',
+      'the first holder has attested',
+      { ...justEnrolled, outage: makeOutage({ lastSigned: 128 }) },
+    ],
+    [
+      'cool-down',
+      "the first holder's client is dead",
+      {
+        ...justEnrolled,
+        reports: {
+          [amber]: makeReport({ distress: 'ValidatorDown: it has ended.', downKind: 'dead' }),
+        },
+      },
+    ],
+    [
+      'cool-down',
+      "the first holder's guard is silent",
+      {
+        ...justEnrolled,
+        outage: makeOutage({
+          reports: noteReports(undefined, { [amber]: makeReport() }, nowMs - 30_000),
+        }),
+      },
     ],
     ['cool-down', 'the time of enrolment is unknown', ethereum],
     [
