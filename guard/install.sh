@@ -420,7 +420,8 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   ! grep -qsx unbound "$marker" || had_key=no
   rmdir "/run/baton/$validator" 2>/dev/null || true
   remove_releases
-  rm -f "$marker" "$state_dir/own-setup.json" "$state_dir/key-places.json" "$state_dir/start-blocked"
+  rm -f "$marker" "$state_dir/own-setup.json" "$state_dir/key-places.json" "$state_dir/start-blocked" \
+    "$state_dir/client-run.json"
   systemctl daemon-reload
   log "Removed the guard of $validator."
   if [ "$is_released" = yes ]; then

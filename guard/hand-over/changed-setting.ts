@@ -9,10 +9,11 @@ import { readRecord } from './record.ts';
 import { readLink } from './replace.ts';
 import { isBatons } from './settings.ts';
 import { findStartObstacle } from './start-check.ts';
+import { findStartedSetting, findWrongSetting } from './started-setting.ts';
 
 /**
- * Finds a setting that would keep a client from signing through its guard after its next start. It
- * is no distress, because the running client is well: it can sign, and take over.
+ * Finds a setting that would keep a client from signing through its guard after its next start, or
+ * with which it has started. It is no distress, because the running client may well be able to sign.
  */
 
 const findLostKeyLink = ({ context: { config }, layout }: Inventory): Obstacle | null => {
@@ -53,19 +54,29 @@ export const findChangedSetting = async (
   const { layout, context } = inventory;
   if (readMarker(config.paths.stateDir) !== null || context.launch.isUnanswered) return null;
   const obstacle =
-    (layout.changedSettings ?? layout.obstacles)[0] ??
+    findWrongSetting(inventory) ??
     findLostKeyLink(inventory) ??
     findStartObstacle(config, inventory) ??
     findNewDoubt(inventory) ??
     (await findLostDropIn(host, inventory));
-  if (obstacle === null) return null;
+  const started = findStartedSetting(config.paths.stateDir, inventory);
+  const restart = `systemctl restart ${config.unit}`;
+  if (obstacle === null) {
+    if (started === null) return null;
+    return {
+      state: 'on',
+      sentence: `${config.unit} started before its settings were corrected. With the old ones, ${started}.`,
+      fix: `Run: ${restart}`,
+    };
+  }
   const { cause, fix } = obstacle;
   const files = listSettingsFiles(inventory).filter((file) => !isBatons(file));
   const known = [...files, ...(layout.linkFiles ? [layout.linkFiles.configFile] : [])];
   const needsFiles = files.length > 0 && !known.some((file) => `${cause} ${fix}`.includes(file));
+  const next = started === null ? fix : `${fix} Then run: ${restart}.`;
   return {
     state: 'on',
     sentence: `Do not restart ${config.unit} yet: ${cause}.`,
-    fix: needsFiles ? `${fix} Its settings are in ${files.toReversed().join(', ')}.` : fix,
+    fix: needsFiles ? `${next} Its settings are in ${files.toReversed().join(', ')}.` : next,
   };
 };

@@ -16,12 +16,15 @@ import {
   type ClientKind,
 } from '../../test/support/guard/client-homes.ts';
 import { createFakeMachine } from '../../test/support/guard/fake-machine.ts';
+import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { removeMarker, writeMarker } from '../state/marker.ts';
 import { persistTerm } from '../state/term-file.ts';
 import { handOver } from './hand-over.ts';
+import { takeInventory } from './inventory.ts';
 import type { NodeMachine } from './machine.ts';
 import { followOwnKey } from './own-key.ts';
 import { findStartRefusal } from './start-check.ts';
+import { recordStartedSettings } from './started-setting.ts';
 
 /** A client's files from before its hand-over come back. The rig does the same on real systemd. */
 
@@ -77,6 +80,44 @@ describe.each(clientKinds)('%s', (_, kind) => {
     expect(await findStartRefusal(machine)).toBeNull();
     expect(state.running).not.toBeNull();
   });
+
+  test.each([
+    ['starts with them', { hasRestarted: true, wrongMs: 10_000 }, true],
+    ['keeps running', { hasRestarted: false, wrongMs: 10_000 }, false],
+    ['replaces them while it starts', { hasRestarted: true, wrongMs: 9_999 }, false],
+  ])(
+    'once its old settings are corrected, a client that %s (%j) needs a restart: %s',
+    async (_, { hasRestarted, wrongMs }, needsRestart) => {
+      const { dir, machine, config, restore, startClient } = await createGuardedNode(kind);
+      let nowMs = 0;
+      const clock = { monotonicMs: () => nowMs };
+      const record = recordStartedSettings({ ...machine, clock });
+      const look = async () => record(await takeInventory(machine));
+      await look();
+      const corrected = tempDirForTest('corrected-');
+      const folders = ['client', 'units'];
+      const copy = (from: string, to: string) => {
+        for (const folder of folders) {
+          rmSync(join(to, folder), { recursive: true, force: true });
+          cpSync(join(from, folder), join(to, folder), { recursive: true, verbatimSymlinks: true });
+        }
+      };
+      copy(dir, corrected);
+      rmSync(await restore());
+      if (hasRestarted) startClient();
+      await look();
+      nowMs += wrongMs;
+      await look();
+      const restart = `systemctl restart ${config.unit}`;
+      expect((await readReport(machine))?.includes(restart)).toBe(needsRestart);
+      copy(corrected, dir);
+      expect(await readReport(machine)).toEqual(
+        needsRestart ? expect.stringContaining(restart) : null,
+      );
+      startClient();
+      expect(await readReport(machine)).toBeNull();
+    },
+  );
 
   test('a deleted drop-in is reported', async () => {
     const { machine, config } = await createGuardedNode(kind);

@@ -38,6 +38,7 @@ import {
 import { readRecord } from './record.ts';
 import { containReturnedKey, updateLinkRecord, type FollowerHost } from './returned-key.ts';
 import { findObstacleNow, findStartObstacle, isHandedOver } from './start-check.ts';
+import { recordStartedSettings } from './started-setting.ts';
 
 /**
  * How a running guard follows its node's key inventory. While the client has its own key, or is not
@@ -174,8 +175,10 @@ export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollowe
     applyInventory(host, inventory)
       .then(() => getHandOverRules(config.chain).keepForeignFiles?.(config, inventory.foreignFiles))
       .catch(logAndReturn('Applying the key inventory', undefined));
+  const recordStart = recordStartedSettings(host);
   await keepLinked(false);
   await apply();
+  recordStart(inventory);
   let distress = toDistress(stateDir, inventory);
   const observes = distress !== null;
   // The key folder is in memory. Otherwise the driver takes care of it.
@@ -208,6 +211,7 @@ export const followOwnKey = async (machine: FollowerHost): Promise<OwnKeyFollowe
     // A holder keeps signing. But a CometBFT node that signs on its own has left its guard.
     const maySwitch = observes || getGate() !== 'open' || (!isBound && !isHealthy());
     if (maySwitch) await apply();
+    recordStart(inventory);
     distress = toDistress(stateDir, inventory);
     if (
       !isDeepStrictEqual(summarizeInventory(config, before), summarizeInventory(config, inventory))

@@ -6,6 +6,7 @@ import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { takeInventory, type Inventory } from './inventory.ts';
 import type { NodeMachine } from './machine.ts';
+import { findWrongSetting } from './started-setting.ts';
 
 /** The last step of a hand-over. A start script or the client itself may undo what it has set. */
 
@@ -20,8 +21,9 @@ const maxRestarts = 3;
 /** `guarded` is final. An obstacle must be seen twice, because a client that starts keeps changing. */
 type Sight = 'guarded' | 'running' | 'down' | Obstacle;
 
-const findUndoneSetting = ({ state, loaded, layout }: Inventory): Obstacle | undefined => {
-  const [changed] = layout.changedSettings ?? layout.obstacles;
+const findUndoneSetting = (inventory: Inventory): Obstacle | undefined => {
+  const { state, loaded, layout } = inventory;
+  const changed = findWrongSetting(inventory);
   if (changed || state !== 'own') return changed;
   const cause = layout.ownSigner ?? `it loads ${loaded.join(', ')}`;
   return { cause, fix: 'Correct its settings.' };

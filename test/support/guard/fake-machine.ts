@@ -137,6 +137,7 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
         next: [readCommand()],
         running: state.running ? [state.running] : [],
         files: [join(dir, unitFile)],
+        runId: `run-${state.runs}`,
       }),
     findUid: async () => 0,
     readLease: async () => state.lease,
