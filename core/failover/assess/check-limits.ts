@@ -46,7 +46,7 @@ const refuseBeforeFirstDuty = (
   if (awaitsFirstAttestation(input, lease) && agoMs < maxEpochWaitMs) {
     return refuse(
       'CoolDown',
-      `It was enrolled ${formatSeconds(agoMs)} ago. A first attestation can take ${maxEpochWaitMs / 60_000} minutes, and Baton does not move the validator before then.`,
+      `It was enrolled ${formatSeconds(agoMs)} ago. A first attestation can take ${maxEpochWaitMs / 60_000} minutes. Until it has attested, Baton moves the validator only if its client keeps crashing or its guard falls silent.`,
       `baton status ${config.id}`,
     );
   }
