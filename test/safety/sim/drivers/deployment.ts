@@ -230,10 +230,13 @@ export class Deployment {
 
   #noteFailure(): void {
     if (!this.hasLease || this.#isSigning || this.#lastDutyMs < 0) return;
-    const { holder, world } = this;
-    const isDown = holder.up && holder.process.stage !== 'running';
-    if (isDown && ['HELD', 'RELEASED'].includes(world.lease().phase))
-      this.failedHolders.add(holder);
+    const { holder } = this;
+    if (holder.up && holder.process.stage !== 'running') this.noteClientDown(holder);
+  }
+
+  noteClientDown(machine: ClientMachine): void {
+    if (!this.hasLease || machine !== this.holder) return;
+    if (['HELD', 'RELEASED'].includes(this.world.lease().phase)) this.failedHolders.add(machine);
   }
 
   #onSigned(machine: ClientMachine, isCurrent: boolean): void {

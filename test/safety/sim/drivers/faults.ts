@@ -27,7 +27,11 @@ const cutOff = (machine: ClientMachine, deployment: Deployment, lengthMs: number
 };
 
 const crashUntil = (machine: ClientMachine, deployment: Deployment, untilMs: number): void => {
-  if (machine.process.stage !== 'down') deployment.extraStarts += 1;
+  if (machine.process.stage !== 'down') {
+    deployment.extraStarts += 1;
+    // A client that is back within a tick misses no duty, and has failed all the same.
+    deployment.noteClientDown(machine);
+  }
   machine.process.end('crash', 1);
   if (deployment.nowMs >= untilMs) return;
   const waitMs = deployment.world.random.between(200, 4_000);
