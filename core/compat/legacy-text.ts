@@ -26,9 +26,11 @@ export const parseDistressCode = (report: Report): string | null =>
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
   parseDistressCode(report) === code;
 
-/** The state Reassess gives this reason if Verify has seen the new holder fail. */
-export const followsKnownFailure = (reason: string): boolean =>
-  reason.endsWith('the new holder reported a failure or fell silent.');
+/** What Verify has seen of the new holder, from the reason that the state Reassess gives. */
+export const parseNewHolderFailure = (reason: string): 'reported' | 'silent' | null => {
+  if (reason.endsWith('the new holder fell silent.')) return 'silent';
+  return reason.includes('the new holder reported a failure') ? 'reported' : null;
+};
 
 export const hasDistressTrait = (report: Report, trait: DistressTrait): boolean =>
   typeof report?.distress === 'string' &&

@@ -57,6 +57,7 @@ export class HolderMonitor {
     this.isStarting = !this.isSuspect && reportsDistress(report, 'Starting');
     const hasLasted = elapsedMs(this.#first.atMs, clock.monotonicMs()) >= confirmMs;
     if (!this.isSuspect || !hasLasted) return undefined;
+    // The state Reassess recognizes the second text.
     return hasFailed ? `its guard reports: ${report.distress}` : 'its guard is silent';
   }
 }

@@ -89,6 +89,16 @@ describe("the holder's fault", () => {
       message: wording(),
     });
   });
+  test.each([
+    ['fell silent', true, 'visible'],
+    ['fell silent', false, 'visible'],
+    ['reported a failure', true, 'unexplained'],
+    ['reported a failure', false, 'visible'],
+    ['reported a failure or fell silent', false, 'visible'],
+  ])('of a new holder that %s (needs the key: %s) is %s', (seen, needsKey, kind) => {
+    const plan = { phase: 'RELEASED', cause: { ...cause, reason: `the new holder ${seen}.` } };
+    expect(classify(plan, { signing: true }, needsKey)?.kind).toBe(kind);
+  });
   test.each<[string, Partial<Plan>, string | null]>([
     ['the fence has begun', { phase: 'FENCING' }, 'BlockNotApplied: old'],
     ['it is fenced', { phase: 'FENCED' }, 'BlockNotApplied: old'],

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { followsKnownFailure, hasDistressTrait } from '../../compat/legacy-text.ts';
+import { hasDistressTrait, parseNewHolderFailure } from '../../compat/legacy-text.ts';
 import { evidenceKinds } from '../../safety/evidence.ts';
 import { term } from '../../safety/ids.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -89,12 +89,13 @@ export const findHolderFault = (
   }
   if (plan.kind !== 'failover') return null;
   if (plan.cause.kind === 'operator' && plan.phase !== 'RELEASED') return null;
+  const failure = parseNewHolderFailure(plan.cause.reason);
   // A lost machine explains the failure, even if it returns in time to relinquish.
-  if (isSilent) return { kind: 'visible', message: 'its guard was silent' };
+  if (isSilent || failure === 'silent') return { kind: 'visible', message: 'its guard was silent' };
   if (plan.phase === 'RELEASED') {
     const message = 'it got the key but was never seen signing';
     // Its client may have recovered since Verify saw the failure.
-    const isExplained = !report.signing || followsKnownFailure(plan.cause.reason);
+    const isExplained = !report.signing || failure === 'reported';
     return { kind: isExplained && !runsOnlyWithKey ? 'visible' : 'unexplained', message };
   }
   // A guard that is restarting a broken daemon has not reported the failure yet.

@@ -1,6 +1,6 @@
 import aslValidator from 'asl-validator';
 import { afterAll, describe, expect, test } from 'vitest';
-import { followsKnownFailure, parseEnding } from '../../../core/compat/legacy-text.ts';
+import { parseEnding, parseNewHolderFailure } from '../../../core/compat/legacy-text.ts';
 import { throwawayPrefix } from '../../../core/self-test/ids.ts';
 import { signerUnknown } from '../../../core/view/signing-status.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
@@ -604,12 +604,13 @@ describe('a new holder that does not sign', () => {
   });
 
   test.each([
-    [false, late],
-    [true, { ...late, state: 'pending', failure: 'its client is down.' }],
-  ])('is known to Assess as having failed: %s', async (hasFailed, verdict) => {
+    [null, late],
+    ['reported', { ...late, state: 'pending', failure: 'its client is down.' }],
+    ['silent', { ...late, state: 'pending', failure: 'its guard is silent.' }],
+  ])('is known to Assess with the failure %s', async (failure, verdict) => {
     const { calls } = await execute({ ...onTo(cedar), Verify: [verdict, ...happy['Verify']!] });
     const [{ cause }] = sentTo(calls, 'Reassess') as [{ cause: { reason: string } }];
-    expect(followsKnownFailure(cause.reason)).toBe(hasFailed);
+    expect(parseNewHolderFailure(cause.reason)).toBe(failure);
   });
 
   test('is fenced with a fresh deadline after a new approval, and the next node signs', async () => {

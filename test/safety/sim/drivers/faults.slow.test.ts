@@ -110,6 +110,20 @@ test.each([270_102_007, 270_102_083])(
   },
 );
 
+test('a new holder that loses its power, and returns in time to relinquish, needs no readmission', async () => {
+  expect(await simulateDriver(drawPlan(models.lightning, 270_104_022))).toMatchObject({
+    findings: [],
+    exemption: null,
+  });
+});
+
+test('a daemon that keeps crashing between two duties awaits its readmission', async () => {
+  expect(await simulateDriver(drawPlan(models.lightning, 270_104_088))).toMatchObject({
+    findings: [],
+    exemption: 'needsReadmit',
+  });
+});
+
 describe('a run that needs an operator', () => {
   const holderLost = step('machine-lost');
   const standbyLost = step('machine-lost', 'standby');
