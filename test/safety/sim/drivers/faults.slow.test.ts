@@ -1,10 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { providerKinds } from '../../../support/power/providers.ts';
+import { listAttempts } from '../on-call.ts';
+import { advance } from '../unattended.ts';
 import type { ClientEvent } from './events.ts';
 import { faults } from './faults.ts';
 import { driverNames, models, type DriverName } from './models.ts';
 import { drawPlan, type Plan, type Step } from './plan.ts';
-import { simulateDriver, type DriverOutcome } from './simulate.ts';
+import { simulateDriver, withDeployment, type DriverOutcome } from './simulate.ts';
 
 const step = (id: string, target: Step['target'] = 'holder'): Step => {
   const event = faults.find((fault) => fault.id === id);
@@ -121,6 +123,18 @@ test('a daemon that keeps crashing between two duties awaits its readmission', a
   expect(await simulateDriver(drawPlan(models.lightning, 270_104_088))).toMatchObject({
     findings: [],
     exemption: 'needsReadmit',
+  });
+});
+
+test('a first holder that cannot open its key is not taken for one that is getting ready', () => {
+  const plan = { ...drawPlan(models.cometbft, 1), setup: 'auto' } as const;
+  return withDeployment(plan, async (deployment) => {
+    const { world } = deployment;
+    world.takeAway('kms', 3_600_000, 'errors');
+    deployment.boot();
+    await advance(world, world.config.timing.verifyDeadlineMs + 60_000);
+    expect(deployment.signers.size).toBe(0);
+    expect(listAttempts(world)).not.toEqual([]);
   });
 });
 

@@ -46,10 +46,3 @@ describe('operator runs', () => {
     expect(neverTaken).toEqual([]);
   }, 120_000);
 });
-
-test('a first holder that cannot open its key is not taken for one that is getting ready', async () => {
-  expect(await runOperator(270_102_257)).toMatchObject({
-    violations: [],
-    liveness: [{ result: 'recovered' }],
-  });
-});
