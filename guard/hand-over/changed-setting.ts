@@ -66,7 +66,7 @@ export const findChangedSetting = async (
     return {
       state: 'on',
       sentence: `${config.unit} started before its settings were corrected. With the old ones, ${started}.`,
-      fix: `Run: ${restart}`,
+      fix: `Run: ${restart}. That can wait while this node signs.`,
     };
   }
   const { cause, fix } = obstacle;
