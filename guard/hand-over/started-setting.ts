@@ -10,7 +10,7 @@ import type { Inventory, InventoryHost } from './inventory.ts';
 
 /** The latest run of the unit, and what was wrong with its settings when it began. */
 const runFile = jsonFile(
-  'client-run.json',
+  'started-settings.json',
   z.object({ runId: z.string(), cause: z.string().nullable() }),
 );
 
