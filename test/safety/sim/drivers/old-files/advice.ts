@@ -1,3 +1,4 @@
+import { readmit } from '../../../../../cli/commands/readmit/readmit.ts';
 import { status } from '../../../../../cli/commands/status/status.ts';
 import { listLines } from '../../../../../cli/io/output.ts';
 import { checkKeyFiles } from '../../../../../cli/operations/checks/check-key-files.ts';
@@ -35,6 +36,13 @@ const adviseNode = async (
     if (result instanceof BatonError) correctSettings(result.fix);
   } else if (/systemctl (re)?start(?! baton)|\b(re)?start (it|the node|the client)/i.test(advice)) {
     deployment.startByHand(machine, 'restart');
+    operator.restarted.add(machine);
+  } else if (advice.includes(`baton readmit ${validator} ${machine.name}`)) {
+    // Only a node whose client the operator has repaired is known to work.
+    if (!operator.restarted.has(machine)) return;
+    await operator.tryOnce((context) =>
+      readmit(context, validator, machine.name, { reason: 'Its settings are corrected.' }),
+    );
   }
 };
 

@@ -8,6 +8,7 @@ import { shortKeyLength } from '../../../../../core/format.ts';
 import { eip3076 } from '../../../../../core/safety/watermark.ts';
 import { requireConfig } from '../../../../../functions/queries/validator.ts';
 import { validator } from '../../enrolment.ts';
+import type { ClientMachine } from '../client-machine.ts';
 import { ChangingOperator } from '../changes.ts';
 import type { Finding } from '../simulate.ts';
 
@@ -26,6 +27,8 @@ const listKeys = (chain: unknown): string[] =>
   (chain as { publicKeys?: string[] } | undefined)?.publicKeys ?? [];
 
 export class CarelessOperator extends ChangingOperator {
+  /** The machines whose client it has restarted on Baton's advice. */
+  readonly restarted = new Set<ClientMachine>();
   readonly findings: Finding[] = [];
   /** Every version of validators.yaml. The last one is what the company wants. */
   readonly #versions = [structuredClone(this.deployment.file)];
