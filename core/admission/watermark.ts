@@ -79,10 +79,10 @@ export const planWatermark = (
   // The starting watermark already covers the imported state of a key that the validator has,
   // unless operators lowered it on purpose.
   const imported = [(staged ?? mustBeSilent) ? vault?.watermark : undefined, ...signedBefore];
-  const facts = { duty, head: start?.head ?? null, margin: config.policy.watermarkMargin };
-  const recorded = chooseStartingWatermark({ ...facts, imported, isSilent: true }).watermark;
+  const recorded = maxOfKind(duty.kind, imported);
   // All keys share the lease's watermark, so the margin would cost the others duties.
   if (!start || (config.custody === 'release' && isSilent)) return { recorded, floor: recorded };
+  const facts = { duty, head: start.head, margin: config.policy.watermarkMargin };
   const { watermark } = chooseStartingWatermark({ ...facts, imported: [recorded, start.carried] });
   return { recorded, floor: watermark };
 };

@@ -26,7 +26,7 @@ const withNodes = (...heights: (number | null | undefined)[]): Facts => ({
 });
 const record = at(90, 1, 3);
 const confirmed = { record, signedAbove: false };
-const exactReasons = ['record', 'record-and-past', 'silent-keys', 'lowered'];
+const exactReasons = ['record', 'record-and-past', 'lowered'];
 
 const testCases = (cases: [string, Facts, Watermark | null, string][]): void =>
   test.each(cases)('%s', (_, facts, watermark, reason) => {
@@ -138,8 +138,6 @@ describe('with a minority of the vantages', () => {
 describe('without a head that matters', () => {
   const lowered = at(80, 0, 2);
   testCases([
-    ['silent keys', { isSilent: true, imported: [record] }, record, 'silent-keys'],
-    ['silent keys without a history', { isSilent: true }, null, 'silent-keys'],
     ['what approvers have accepted', { lowered, before: estimate(82) }, lowered, 'lowered'],
   ]);
 });

@@ -51,13 +51,11 @@ export interface WatermarkFacts {
   readonly promised?: number | undefined;
   /** The key stays on its node, which would go on from its record after a restart too. */
   readonly keepsHolder?: boolean;
-  /** Keys join a validator, and the chain shows that they have signed nothing of late. */
-  readonly isSilent?: boolean;
   /** What approvers have accepted in place of an estimate that halts the chain. */
   readonly lowered?: Watermark | undefined;
 }
 
-type ExactReason = 'record' | 'record-and-past' | 'silent-keys' | 'lowered';
+type ExactReason = 'record' | 'record-and-past' | 'lowered';
 export type EstimateReason = 'no-record' | 'stale-record' | 'unchecked-record';
 
 /**
@@ -187,7 +185,6 @@ export const chooseStartingWatermark = (facts: WatermarkFacts): WatermarkChoice 
   if (lowered) return toExact(lowered, 'lowered');
   // A record may be too low but never too high, so even a stale one is a lower bound.
   const known = maxWatermark(before, maxOfKind(duty.kind, [record, ...imported]));
-  if (facts.isSilent === true) return toExact(known, 'silent-keys');
   if (record?.kind !== duty.kind) return estimate(facts, known, 'no-record');
   if (facts.signedAbove === true || (before !== null && !covers(record, before))) {
     return estimate(facts, known, 'stale-record');
