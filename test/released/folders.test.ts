@@ -9,8 +9,11 @@ import { Signer } from '../../chains/cometbft/node/privval/signer.ts';
 import { HistoryStore } from '../../chains/ethereum/node/signer/store.ts';
 import { readImportedFiles } from '../../chains/ethereum/node/import-record.ts';
 import { isForeignWallet } from '../../chains/ethereum/node/foreign-wallets.ts';
+import { checkRecipients } from '../../chains/ethereum/node/kept-recipients.ts';
+import type { LayoutContext } from '../../chains/interface/node/layout.ts';
 import { LastStop } from '../../chains/shared/node/last-stop.ts';
 import { FinalVotes } from '../../chains/solana/node/final-votes.ts';
+import { compareVoter } from '../../chains/solana/node/last-voter.ts';
 import { TermRecordFile } from '../../chains/shared/node/term-record.ts';
 import { KeyRecord } from '../../chains/polkadot/node/key-record.ts';
 import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
@@ -19,11 +22,15 @@ import { epochMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { parseGuardConfig } from '../../guard/config/config.ts';
 import { readIdentityFile } from '../../guard/config/identity-file.ts';
+import type { Inventory } from '../../guard/hand-over/inventory.ts';
+import { findStartedSetting } from '../../guard/hand-over/started-setting.ts';
+import { isLinkRecorded } from '../../guard/state/start-files.ts';
 import { identifyHomeTable } from '../../guard/state/table-file.ts';
 import { persistTerm } from '../../guard/state/term-file.ts';
 import { WriterFile } from '../../guard/state/writer-file.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { vector } from '../support/chains/keystore.ts';
+import { makeInvocation, makeLaunch } from '../support/guard/launch.ts';
 import { tempDirForTest } from '../support/temp-dir.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
 import { laterReleases, releases } from './tree.ts';
@@ -232,4 +239,57 @@ test('the files that dbbcb42a added keep their meaning', () => {
   expect(new TermRecordFile(stateDir).load()).toEqual({ term: 2, exact: true, keys: publicKeys });
   writeFileSync(join(stateDir, 'wallet'), 'wallet');
   expect(isForeignWallet(stateDir, join(stateDir, 'wallet'))).toBe(true);
+});
+
+describe('the files that 9e564ec3 added keep their meaning', () => {
+  const folders = sample<Record<string, StoredFolder>>('9e564ec3', 'folders.json');
+  const restore = (name: string): string => {
+    const stateDir = tempDirForTest('released-');
+    restoreFolder(stateDir, folders[name] ?? {});
+    return stateDir;
+  };
+  const makeContext = (name: string, chain: object, command: string): LayoutContext =>
+    ({
+      config: { chain, paths: { stateDir: restore(name) } },
+      launch: makeLaunch({ next: [makeInvocation(command)] }),
+    }) as LayoutContext;
+
+  test('a CometBFT node has named its guard, and its client has started with a wrong setting', () => {
+    const stateDir = restore('cometbft');
+    const launch = makeLaunch({ running: [makeInvocation('gaiad start')], runId: 'second' });
+    expect(isLinkRecorded(stateDir)).toBe(true);
+    expect(findStartedSetting(stateDir, { context: { launch } } as Inventory)).not.toBeNull();
+  });
+
+  test("a Solana node does not go back without its last term's voter", async () => {
+    const chain = {
+      kind: 'solana',
+      client: 'agave',
+      command: ['agave-validator'],
+      ledger: '/ledger',
+      rpc: 'http://127.0.0.1:1',
+      identity: '2'.repeat(44),
+      spareIdentity: '3'.repeat(44),
+      spareKeypair: '/spare.json',
+    };
+    expect(await compareVoter(makeContext('solana', chain, 'agave-validator'))).toHaveLength(1);
+  });
+
+  test.each([
+    ['a', false],
+    ['b', true],
+  ])('an Ethereum hand-over that pays 0x%s… is blocked: %s', async (digit, isBlocked) => {
+    const chain = {
+      kind: 'ethereum',
+      mode: 'signer',
+      signerPort: 7_450,
+      beacon: 'http://127.0.0.1:1',
+      genesisValidatorsRoot: `0x${'0'.repeat(64)}`,
+      publicKeys: [vector.publicKey],
+    };
+    const command = `teku validator-client --data-path=/var/lib/teku --validators-proposer-default-fee-recipient=0x${digit.repeat(40)}`;
+    const context = makeContext('ethereum', chain, command);
+    const { obstacle } = await checkRecipients(context, { hasOwnKey: false });
+    expect(obstacle !== undefined).toBe(isBlocked);
+  });
 });

@@ -146,6 +146,7 @@ const runHandOver = async (root, kind, stage) => {
     launch: async () => launch,
     findUid: async () => process.getuid(),
     readLease: async () => undefined,
+    findKmsFailure: async () => null,
     unitFolder: join(root, 'units'),
     readDropIn: () =>
       fs

@@ -7,7 +7,7 @@ import { restoreFolder, sampleFile } from './stored.ts';
 
 /** Nodes as each release's hand-over left them. hand-overs.mjs made the samples. */
 
-const releases = ['d2b13393', '32ff8cbb', 'dbbcb42a'] as const;
+const releases = ['d2b13393', '32ff8cbb', 'dbbcb42a', '9e564ec3'] as const;
 const chains = ['cometbft', 'solana', 'ethereum'] as const;
 /** Killed after it wrote its record, killed after it moved the key, or not killed. */
 const stages = ['recorded', 'moved', 'finished'] as const;

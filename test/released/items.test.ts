@@ -11,6 +11,7 @@ import { FenceTests } from '../../adapters/aws/stores/fence-tests.ts';
 import type { Table } from '../../adapters/aws/stores/items.ts';
 import { KeyClaims } from '../../adapters/aws/stores/key-claims.ts';
 import { Keys } from '../../adapters/aws/kms/keys.ts';
+import { TopicPace } from '../../adapters/aws/messaging/pace.ts';
 import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
 import { MemberStore } from '../../adapters/aws/stores/members.ts';
 import { createRecords, type Records } from '../../adapters/aws/stores/records.ts';
@@ -19,6 +20,7 @@ import { SlackThreads } from '../../adapters/aws/stores/slack-threads.ts';
 import { packNotes } from '../../adapters/aws/stores/survey-item.ts';
 import { TableCheck } from '../../adapters/aws/stores/table.ts';
 import { listBoxedKeys, listKeys } from '../../cli/operations/seal/chain-keys.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
 import { hashJson } from '../../core/canonical.ts';
 import {
   batchId,
@@ -29,10 +31,12 @@ import {
   type ValidatorId,
 } from '../../core/safety/ids.ts';
 import type { Sealed } from '../../core/safety/lease.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
+import { makeReport } from '../support/core.ts';
 import { never } from '../support/deps.ts';
 import { restoreItems, sample } from './stored.ts';
 import { releases } from './tree.ts';
@@ -195,7 +199,7 @@ const fourthReaders: Readonly<Record<string, Read>> = {
 };
 
 /** With the kinds that dbbcb42a added. */
-const readers: Readonly<Record<string, Read>> = {
+const fifthReaders: Readonly<Record<string, Read>> = {
   ...fourthReaders,
   'batch end': ([id]) => records().batches.readEnd(batchId.parse(id)),
   'config command': ([validator, , node]) =>
@@ -223,12 +227,43 @@ const readers: Readonly<Record<string, Read>> = {
   },
 };
 
+/** With the kinds that 9e564ec3 added. */
+const readers: Readonly<Record<string, Read>> = {
+  ...fifthReaders,
+  'config stop-loss': ([, , node]) => records().machines.readStopLoss(n(node)),
+  'node facts': async ([validator, node], { build }) => {
+    const report = makeReport({ validator: v(validator), node: n(node), build: String(build) });
+    return { build, client: await records().readFacts(report) };
+  },
+  /** The next message waits for the stored turn. */
+  topic: async ([lane], { nextMs }) => {
+    let nowMs = Number(nextMs) - 100;
+    const clock = {
+      ...systemClock,
+      epochMs: () => epochMs(nowMs),
+      sleep: async (waitMs: number) => void (nowMs += waitMs),
+    };
+    const notice = {
+      request: { kind: 'waiting' },
+      page: { severity: 'critical' },
+      notice: { severity: 'info' },
+    }[lane];
+    await new TopicPace(table, clock).awaitTurn(notice as Notice);
+    return { nextMs: nowMs };
+  },
+  'vault unused': async ([validator]) => ({
+    unused: (await records().unusedBoxes.list(v(validator)))[0],
+  }),
+  'watch alert': ([, , key, vantage = '']) => records().sentAlerts.read({ key, vantage }),
+};
+
 const readersByRelease = {
   '37763fa': firstReaders,
   '0f1f427': secondReaders,
   d2b13393: thirdReaders,
   '32ff8cbb': fourthReaders,
-  dbbcb42a: readers,
+  dbbcb42a: fifthReaders,
+  '9e564ec3': readers,
 };
 
 /** Duty health is stored compressed. */

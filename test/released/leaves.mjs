@@ -80,13 +80,14 @@ const filesIn = (folder) =>
     ]),
   );
 /** A release stores all that the earlier ones did. */
-const earlierReleases = ['37763fa', '0f1f427', 'd2b13393', '32ff8cbb'];
+const earlierReleases = ['37763fa', '0f1f427', 'd2b13393', '32ff8cbb', 'dbbcb42a'];
 const importAfter = (count, script) =>
   earlierReleases.slice(0, count).includes(basename(out)) ? null : import(script);
 const later = await importAfter(1, './leaves-0f1f427.mjs');
 const third = await importAfter(2, './leaves-d2b13393.mjs');
 const fourth = await importAfter(3, './leaves-32ff8cbb.mjs');
 const fifth = await importAfter(4, './leaves-dbbcb42a.mjs');
+const sixth = await importAfter(5, './leaves-9e564ec3.mjs');
 
 /** A whole failover with two questions to people, and after it a command of each kind. */
 const scenario = scenarios.attested;
@@ -270,6 +271,7 @@ try {
   const prepared = await third?.storeItems(sampling);
   await fourth?.storeItems(sampling);
   await fifth?.storeItems(sampling);
+  await sixth?.storeItems(sampling);
   await look();
   keep('keys.json', {
     keyId: cloud.deployment.custodyKey,
@@ -381,6 +383,7 @@ try {
   await later?.storeFiles({ dir, clock: systemClock });
   await fourth?.storeFiles({ dir });
   await fifth?.storeFiles({ dir, clock: systemClock });
+  await sixth?.storeFiles({ dir, clock: systemClock });
   for (const name of chainFolders) folders[name] = filesIn(join(dir, name));
   keep('folders.json', folders);
   if (existsSync(join(amber.sandbox.root, 'etc/baton/drill.json'))) {

@@ -13,7 +13,14 @@ const root = join(import.meta.dirname, '..', '..');
  * The released commits, oldest first. Whatever one of them stored, and whatever uses one of them,
  * must keep working.
  */
-export const releases = ['37763fa', '0f1f427', 'd2b13393', '32ff8cbb', 'dbbcb42a'] as const;
+export const releases = [
+  '37763fa',
+  '0f1f427',
+  'd2b13393',
+  '32ff8cbb',
+  'dbbcb42a',
+  '9e564ec3',
+] as const;
 export type Release = (typeof releases)[number];
 
 /** The first release, and the others. */
