@@ -50,7 +50,7 @@ describe('bundle', () => {
       last,
     });
     expect(findRecords(all, 'bundle')).toEqual([
-      { madeBy: robin, madeAtMs: expect.any(Number) as number, version: '0.6.0' },
+      { madeBy: robin, madeAtMs: expect.any(Number) as number, version: '0.7.0' },
     ]);
     expect(findRecords(all, 'execution')[0]).toMatchObject({
       validator: 'hub-1',
