@@ -79,7 +79,7 @@ const createLeaseGuard = (
       createDriver({
         config,
         state,
-        clock: systemClock,
+        clock: parts.driverClock,
         systemctl: unit,
         isStopConfirmed: () => unit.isStopConfirmed(),
         startsWithoutKey: lifecycle.ownKey.isKeyless,
@@ -150,7 +150,7 @@ const createMemberGuard = (
       createDriver({
         config,
         state,
-        clock: systemClock,
+        clock: parts.driverClock,
         maySign: () => maySign() && memberTable.isCurrent(),
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),

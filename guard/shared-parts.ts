@@ -98,7 +98,7 @@ export const createSharedParts = (
   { restartGuard, ownKey }: Lifecycle,
 ) => {
   const region = requireRegion(config);
-  const { table, keys, caller } = connectToAws(config, { region, log });
+  const { table, keys, caller, clock: driverClock } = connectToAws(config, { region, log });
   const records = createRecords(table);
   const lease = new LeaseStore(table);
   const { stateDir } = config.paths;
@@ -231,6 +231,7 @@ export const createSharedParts = (
     : undefined;
   return {
     caller,
+    driverClock,
     publishLastDuty,
     publishFacts: facts.publish,
     runOutside: createLaunchHost({ isSandboxed: !isDrill(config, process.env['BATON_ROOT']) }).run,

@@ -4,7 +4,7 @@ import type * as z from 'zod';
 import { replaceDurably } from './durable.ts';
 import { tryParseJson } from '../../core/parse.ts';
 
-/** The JSON files that the inventory and the hand-over keep in the guard's state folder. */
+/** The JSON files in the guard's state folder. */
 
 interface JsonFile<T> {
   /** Null if there is none. */

@@ -80,6 +80,8 @@ const traitsByCode = {
 
   // Ethereum.
   CallerRefused: ['refusing'],
+  /** The machine's clock is so far ahead that the client would sign future duties. */
+  ClockAhead: ['refusing'],
   SignerDown: ['refusing'],
   ClientUnreachable: ['waiting'],
   /** The client signs with its earlier list of keys, because a restart might stop it. */

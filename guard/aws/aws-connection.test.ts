@@ -24,7 +24,7 @@ const session = `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId
 </Credentials></AssumeRoleResult></AssumeRoleResponse>`;
 
 /** DynamoDB and STS over TLS. Both reject the access key `expired`, each with its own error. */
-const startAws = async ({ trusted = true, body = '{}' } = {}) => {
+const startAws = async ({ trusted = true, body = '{}', date = new Date() } = {}) => {
   const certificate = createSelfSigned();
   const server = new TlsServer(certificate, ({ headers }, response) => {
     const isSts = headers['x-amz-target'] === undefined;
@@ -33,6 +33,7 @@ const startAws = async ({ trusted = true, body = '{}' } = {}) => {
       ? '<ErrorResponse><Error><Code>ExpiredToken</Code></Error></ErrorResponse>'
       : '{"__type":"com.amazon.coral.service#ExpiredTokenException"}';
     const success = isSts ? session : body;
+    response.setHeader('date', date.toUTCString());
     response.writeHead(isExpired ? 400 : 200).end(isExpired ? rejection : success);
   });
   await server.start();
@@ -90,11 +91,14 @@ const startGuard = (overrides: { role?: string } = {}) => {
   const logs: string[] = [];
   let nowMs = 0;
   const config = { node: 'mi-0b0b0000000000002', table: 'baton', ...overrides };
-  const { table } = connectToAws({ ...config, timing: { readTimeoutMs: 60_000 } } as GuardConfig, {
-    region: 'us-east-1',
-    log: (message) => logs.push(message),
-    clock: { ...systemClock, monotonicMs: () => monotonicMs(nowMs) },
-  });
+  const { table, clock } = connectToAws(
+    { ...config, timing: { readTimeoutMs: 60_000 } } as GuardConfig,
+    {
+      region: 'us-east-1',
+      log: (message) => logs.push(message),
+      clock: { ...systemClock, monotonicMs: () => monotonicMs(nowMs) },
+    },
+  );
   onTestFinished(() => table.client.destroy());
   /** Whether a read succeeds, one second after the last. */
   const read = (signal?: AbortSignal) => {
@@ -104,7 +108,7 @@ const startGuard = (overrides: { role?: string } = {}) => {
       () => false,
     );
   };
-  return { logs, read };
+  return { logs, read, clock, wait: (lengthMs: number) => (nowMs += lengthMs) };
 };
 
 describe('behind a proxy', () => {
@@ -190,6 +194,16 @@ test.each([
     expect(await read()).toBe(true);
   },
 );
+
+test("the guard knows AWS's time from its first read on, whatever its own clock shows", async () => {
+  const date = new Date('2020-08-14T17:30:00Z');
+  await startAws({ date });
+  const { read, clock, wait } = startGuard();
+  expect(clock.awsEpochMs?.()).toBe(null);
+  await read();
+  wait(5_000);
+  expect(clock.awsEpochMs?.()).toBe(date.getTime() + 5_000);
+});
 
 test('a request that the guard cancels is not a failure', async () => {
   await startAws();

@@ -4,8 +4,9 @@ import type { Table } from '../../adapters/aws/stores/items.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { throttleFailures } from '../../adapters/os/failure-log.ts';
 import { readProxySetting } from '../../adapters/os/proxy.ts';
+import type { GuardClock } from '../../chains/interface/node/guard-clock.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Clock } from '../../core/safety/time.ts';
+import { elapsedMs, epochMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { explainAwsFailure, isAwsFailure, isCredentialRejection } from './aws-failures.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { createRenewingProvider, fetchCredentials } from './credentials.ts';
@@ -15,6 +16,8 @@ export interface AwsConnection {
   readonly keys: Keys;
   /** The credentials for the guard's other clients. */
   readonly caller: Pick<ClientOptions, 'credentials'>;
+  /** The given clock, with the time that the table's responses show. */
+  readonly clock: GuardClock;
 }
 
 interface ConnectionOptions {
@@ -48,6 +51,10 @@ const logProxy = (log: ConnectionOptions['log']): void => {
   }
 };
 
+/** NaN without the header. The SDK corrects its own signatures from it if the clock is wrong. */
+const parseDateHeader = (response: unknown): number =>
+  Date.parse((response as { headers?: Record<string, string> }).headers?.['date'] ?? '');
+
 /**
  * Connects the guard to AWS, and logs each cause of failure once a minute. Only the table's client
  * is observed, because it is polled all the time and so meets a problem first.
@@ -74,11 +81,16 @@ export const connectToAws = (
         action: `Cannot get credentials for ${config.role ?? 'AWS'}: ${explainAwsFailure(error)}`,
       }),
   });
+  let awsTime: { readonly dateMs: number; readonly receivedMs: MonotonicMs } | null = null;
+  const awsEpochMs: GuardClock['awsEpochMs'] = () =>
+    awsTime && epochMs(awsTime.dateMs + elapsedMs(awsTime.receivedMs, clock.monotonicMs()));
   const client = guardDynamo(config.timing.readTimeoutMs, { region, credentials });
   client.middlewareStack.add(
     (next) => async (args) => {
       try {
         const result = await next(args);
+        const dateMs = parseDateHeader(result.response);
+        if (!Number.isNaN(dateMs)) awsTime = { dateMs, receivedMs: clock.monotonicMs() };
         if (hasLoggedFailure) log('DynamoDB responds again.');
         hasLoggedFailure = false;
         return result;
@@ -95,5 +107,10 @@ export const connectToAws = (
     { step: 'initialize' },
   );
   const keys = new Keys({ client: kms({ region, credentials }), keyId: config.keyId });
-  return { table: { client, table: config.table }, keys, caller: { credentials } };
+  return {
+    table: { client, table: config.table },
+    keys,
+    caller: { credentials },
+    clock: { ...clock, awsEpochMs },
+  };
 };

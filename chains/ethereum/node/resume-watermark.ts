@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { logAndReturn, logFailure } from '../../../adapters/os/failure-log.ts';
 import { NotReadyError } from '../../../core/guard/distress.ts';
+import type { EpochMs } from '../../../core/safety/time.ts';
 import type { DriverOptions } from '../../interface/node/driver.ts';
 import { LastStop } from '../../shared/node/last-stop.ts';
 import type { EthereumNode } from '../config.ts';
@@ -102,7 +103,9 @@ export class ResumeWatermark {
     if (this.#exported !== null) return joinWatermarks(floor, this.#exported);
     if (this.#isComplete(histories)) return floor;
     const { beacon, slotsPerEpoch } = this.#options.config.chain;
-    const head = await readLocalSlot(beacon, this.#options.clock, signal).catch(
+    const { clock } = this.#options;
+    const getNowMs = (): EpochMs => clock.awsEpochMs?.() ?? clock.epochMs();
+    const head = await readLocalSlot(beacon, getNowMs, signal).catch(
       logAndReturn('Reading the current slot', null),
     );
     const { watermark: upToHead } = chooseStartingWatermark({

@@ -14,7 +14,7 @@ import {
 } from '../../interface/probe.ts';
 import type { Endpoint } from '../../shared/rpc/round-cache.ts';
 import { beacon, readSync, type Sync, type Validator } from '../protocol/beacon.ts';
-import { readCurrentSlot } from '../protocol/current-slot.ts';
+import { readCurrentSlot, readReportedSlot } from '../protocol/current-slot.ts';
 import { parseConfig, type EthereumConfig } from '../config.ts';
 import { readJustification } from './justification.ts';
 import { describeKeys, isActive, isEarning, listSlashed } from './key-status.ts';
@@ -63,9 +63,9 @@ const evaluateKeys = async (
   keys: readonly Validator[],
 ): Promise<DutyFinding | null> => {
   const indices = keys.filter(isEarning).map(({ index }) => index);
-  return indices.length === 0
-    ? null
-    : evaluateLatestDuties(endpoint, { sync, indices, slotsPerEpoch });
+  if (indices.length === 0) return null;
+  const nowSlot = await readReportedSlot(endpoint, sync);
+  return evaluateLatestDuties(endpoint, { sync: { ...sync, nowSlot }, indices, slotsPerEpoch });
 };
 
 const toReading = (head: number, finding: Omit<DutyFinding, 'validUntil'> | null): ProbeReading => {

@@ -115,7 +115,7 @@ const rewards = z.object({
 export interface Sync {
   /** Slot of the latest block. */
   readonly headSlot: number;
-  /** The current slot as the node reports it, which may be too low: see `readCurrentSlot`. */
+  /** The current slot as the node reports it, which may be wrong either way: see `readCurrentSlot`. */
   readonly nowSlot: number;
   readonly synced: boolean;
   readonly receivedMs?: EpochMs | undefined;

@@ -7,7 +7,7 @@ import { VirtualClock } from '../../../test/support/virtual-clock.ts';
 import { createChains, createConnect, openEndpoint, type Chains } from '../../queries/index.ts';
 import { readEpochSilence } from '../observe/epoch-silence.ts';
 
-/** A node whose head is at slot 40, and that reports no sync distance. */
+/** A node whose head is at slot 40, and that by default reports no sync distance. */
 
 const signal = new AbortController().signal;
 const vantage = { name: 'east', url: 'https://east.example' };
@@ -22,7 +22,7 @@ const config = makeConfig({
   vantages: [vantage, { name: 'west', url: 'https://west.example' }],
 });
 
-const connectAt = (clockSlot: number, refusedPath = ''): Chains => {
+const connectAt = (clockSlot: number, refusedPath = '', distance = 0): Chains => {
   const clock = new VirtualClock();
   const world = {
     ...makeBeaconState(),
@@ -34,6 +34,11 @@ const connectAt = (clockSlot: number, refusedPath = ''): Chains => {
       clock,
       resolveSecret: resolveFromEnv({}),
       send: async ({ url, body = '' }) => {
+        if (url.pathname.endsWith('/health')) return { status: 200, text: '' };
+        if (url.pathname.endsWith('/syncing')) {
+          const data = { head_slot: '40', sync_distance: String(distance), is_syncing: false };
+          return { status: 200, text: JSON.stringify({ data }) };
+        }
         const reply = url.pathname === refusedPath ? null : buildReply(world, url, body);
         return { status: reply === null ? 404 : 200, text: JSON.stringify(reply) };
       },
@@ -51,6 +56,24 @@ test.each([
   const chains = connectAt(clockSlot, refusedPath);
   expect(await chains.getHead(config, signal)).toBe(expected);
   expect((await chains.findSignature(config, 'east', 10 ** 9, signal)).head).toBe(expected);
+});
+
+test.each([
+  ['four hours ahead', 1_200, 40, '', 40],
+  ['an hour ahead during a gap', 300, 47, '', 47],
+  ['four hours ahead, without the specification', 1_200, 40, '/eth/v1/config/spec', 40],
+  ['right during a gap of four hours', 1_200, 1_240, '', 1_240],
+  ['right during a gap, when ours is behind', 7, 30, '', 47],
+])('the slot from a node whose clock is %s', async (_, distance, clockSlot, refused, expected) => {
+  const chains = connectAt(clockSlot, refused, distance);
+  expect(await chains.getHead(config, signal)).toBe(expected);
+  expect((await chains.findSignature(config, 'east', 10 ** 9, signal)).head).toBe(expected);
+});
+
+test('a vantage whose clock is hours ahead observes what any other does', async () => {
+  const probe = (distance: number) =>
+    connectAt(40, '', distance).probe(config, 'east', null, signal);
+  expect(await probe(1_200)).toEqual(await probe(0));
 });
 
 test.each([

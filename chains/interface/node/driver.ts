@@ -4,11 +4,12 @@ import type { PublishFacts } from '../../../core/guard/facts.ts';
 import type { ClientStatus, KeyMode } from '../../../core/guard/next-action.ts';
 import type { ClientTraits } from '../../../core/guard/outage-rule.ts';
 import type { Term } from '../../../core/safety/ids.ts';
-import type { Clock, MonotonicMs } from '../../../core/safety/time.ts';
+import type { MonotonicMs } from '../../../core/safety/time.ts';
 import type { Timing } from '../../../core/safety/timing.ts';
 import type { Ceiling, Watermark } from '../../../core/safety/watermark.ts';
 import type { CommandResult, runCommand, Systemctl } from '../../../adapters/os/commands.ts';
 import type { StateFile } from '../../shared/signer/watermark-file.ts';
+import type { GuardClock } from './guard-clock.ts';
 import type { ClientLaunch } from './launch.ts';
 
 export interface Health {
@@ -155,7 +156,7 @@ export interface DriverConfig<Node extends ChainConfig = ChainConfig> {
 export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly config: DriverConfig<Node>;
   readonly state: StateFile;
-  readonly clock: Clock;
+  readonly clock: GuardClock;
   /** The uid that the validator's unit runs as. Defaults to the guard's own user. */
   readonly unitUid?: (() => Promise<number | null>) | undefined;
   /**

@@ -1,7 +1,6 @@
 import type { ChainConfig } from '../../../core/config/config.ts';
 import type { ClaimOutcome, DutyClaim, UnknownOutcome } from '../../../core/safety/arbiter.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
-import type { Clock } from '../../../core/safety/time.ts';
 import type { ReadArbiter } from '../../shared/signer/arbiter-client.ts';
 import type { Health, DriverOptions } from './driver.ts';
 import type { StateFile } from '../../shared/signer/watermark-file.ts';
@@ -45,7 +44,7 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
     readonly paths: { readonly stateDir: string };
   };
   readonly state: StateFile;
-  readonly clock: Clock;
+  readonly clock: DriverOptions['clock'];
   readonly readLaunch?: DriverOptions['readLaunch'];
   readonly runOutside?: DriverOptions['runOutside'];
   readonly publishFacts?: DriverOptions['publishFacts'];

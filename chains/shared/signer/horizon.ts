@@ -19,7 +19,7 @@ export interface HorizonOptions {
   readonly passesWithoutBlocks: boolean;
   /** Queries the node for its head. */
   readonly readHead: (signal: AbortSignal) => Promise<number>;
-  /** The signer's own watermark, used until the node has responded once. */
+  /** The signer's own watermark, which counts once, if the node is down or may be resyncing. */
   readonly signed: () => number;
 }
 
@@ -27,6 +27,7 @@ export class Horizon {
   readonly #options: HorizonOptions;
   #head: number | null = null;
   #sinceMs: MonotonicMs;
+  #hasReadSigned = false;
   #pendingRead: Promise<void> | null = null;
 
   constructor(options: HorizonOptions) {
@@ -51,11 +52,20 @@ export class Horizon {
     if (this.#head !== null && position <= this.#limit()) return null;
     this.#pendingRead ??= this.#refreshHead().finally(() => (this.#pendingRead = null));
     await this.#pendingRead;
-    // Read only once, or else each signature would move the horizon.
-    this.#head ??= this.#options.signed() || null;
+    this.#startFromSigned();
     return position <= this.#limit()
       ? null
       : `${position} is too far ahead: this node is at ${this.#head ?? 'no known height'}`;
+  }
+
+  /** Only once, or else each signature would move the horizon. */
+  #startFromSigned(): void {
+    const { signed, passesWithoutBlocks } = this.#options;
+    if (this.#hasReadSigned || (this.#head !== null && !passesWithoutBlocks)) return;
+    const position = signed();
+    this.#hasReadSigned = position > 0;
+    // It was signed before this guard started, so the time since then still counts.
+    if (position > (this.#head ?? 0)) this.#head = position;
   }
 
   #limit(): number {

@@ -7,7 +7,11 @@ import { formatDistress, maxDistressLength } from '../../../../core/guard/distre
 import type { GuardFacts } from '../../../../core/guard/facts.ts';
 import { freePort } from '../../../../local/loopback.ts';
 import { parseOwners } from '../../../../adapters/os/socket-owner.ts';
-import { makeBeaconState, serveBeacon } from '../../../../test/support/chains/beacon.ts';
+import {
+  makeBeaconState,
+  serveBeacon,
+  type BeaconState,
+} from '../../../../test/support/chains/beacon.ts';
 import { amber, v } from '../../../../test/support/core.ts';
 import {
   makeBlockRequest,
@@ -68,8 +72,9 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
   const opened = async (
     more: object = {},
     unit: { uid: number; container?: number | null } = { uid: ownUid },
+    node: Partial<BeaconState> = {},
   ) => {
-    const beacon = await serveBeacon(makeBeaconState());
+    const beacon = await serveBeacon({ ...makeBeaconState(), ...node });
     const signerPort = await freePort();
     const chain = parseNode({
       kind: 'ethereum',
@@ -204,6 +209,15 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     expect([await sign(makeVoteRequest(4, 5)), await sign(makeBlockRequest(41))]).toEqual([
       200, 200,
     ]);
+  });
+
+  test.each([false, true])('a sync distance moves no horizon (syncing: %s)', async (syncing) => {
+    const { sign } = await opened({}, undefined, { behind: 1_200, syncing });
+    expect([
+      await sign(makeVoteRequest(4, 155)),
+      await sign(makeBlockRequest(1_240)),
+      await sign(makeVoteRequest(4, 5)),
+    ]).toEqual([412, 412, 200]);
   });
 
   test('a registration is signed for a listed fee recipient only', async () => {

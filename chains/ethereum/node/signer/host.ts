@@ -1,16 +1,17 @@
 import { join } from 'node:path';
 import { logAndReturn, logFailure } from '../../../../adapters/os/failure-log.ts';
 import type { Distress } from '../../../../core/guard/distress.ts';
-import { durationMs, type Clock } from '../../../../core/safety/time.ts';
+import { durationMs } from '../../../../core/safety/time.ts';
 import { untilAborted, type Health, type DriverOptions } from '../../../interface/node/driver.ts';
+import type { GuardClock } from '../../../interface/node/guard-clock.ts';
 import { Horizon } from '../../../shared/signer/horizon.ts';
 import { createEndpoint, type Endpoint } from '../../../shared/rpc/round-cache.ts';
 import type { SignState, StateFile } from '../../../shared/signer/watermark-file.ts';
 import { beacon } from '../../protocol/beacon.ts';
-import { readLocalSlot } from '../../protocol/current-slot.ts';
 import { readCarriedWatermark } from '../carried-state.ts';
 import type { EthereumNode } from '../../config.ts';
 import { beaconDown, checkBeaconHealth } from '../health.ts';
+import { findClockDistress, SlotClock } from '../slot-clock.ts';
 import { toEthereumWatermark, type EthereumWatermark } from '../../protocol/watermark.ts';
 import { AttesterWatch } from './attester-watch.ts';
 import { Callers } from './callers.ts';
@@ -36,9 +37,10 @@ export class SignerHost {
   readonly store: HistoryStore;
   readonly shrinker: HistoryShrinker;
   readonly #chain: EthereumNode;
-  readonly #clock: Clock;
+  readonly #clock: GuardClock;
   #forkVersion: string | undefined;
   #capellaVersion: string | undefined;
+  readonly #slots: SlotClock;
   readonly #horizon: Horizon;
   readonly #callers: Callers;
   readonly #refusals: Refusals;
@@ -56,7 +58,7 @@ export class SignerHost {
     readonly stateDir: string;
     readonly state: StateFile;
     readonly isOpen: () => boolean;
-    readonly clock: Clock;
+    readonly clock: GuardClock;
     readonly unitUid?: DriverOptions['unitUid'];
     readonly containerUid?: DriverOptions['containerUid'];
     readonly publishFacts?: DriverOptions['publishFacts'];
@@ -76,12 +78,13 @@ export class SignerHost {
         ? { clock: options.clock, unitUid, containerUid: options.containerUid }
         : { clock: options.clock, unitUid: async () => clientUid },
     );
+    this.#slots = new SlotClock({ chain, stateDir, clock: options.clock });
     this.#horizon = new Horizon({
       clock: options.clock,
       slack: chain.slotsPerEpoch,
       minBlockMs: 4_000,
       passesWithoutBlocks: true,
-      readHead: (signal) => readLocalSlot(chain.beacon, options.clock, signal),
+      readHead: (signal) => this.#readSlot(signal),
       signed: () => this.#toSlot(this.signer.watermark()),
     });
     this.store = new HistoryStore({
@@ -125,6 +128,15 @@ export class SignerHost {
       dutyRequests: this.#attester.state,
       refusedRegistration: this.#refusals.refusedRegistration,
     });
+  }
+
+  /** The later of the node's newest block and AWS's time. Neither depends on this machine's clock. */
+  async #readSlot(signal: AbortSignal): Promise<number> {
+    // First, because it also counts while the node is down.
+    this.#horizon.recordHead(this.#slots.slot);
+    const { headSlot } = await beacon.sync(createEndpoint(this.#chain.beacon, signal));
+    await this.#slots.learnTiming(signal);
+    return Math.max(headSlot, this.#slots.slot ?? 0);
   }
 
   #toSlot(watermark: EthereumWatermark | null): number {
@@ -232,7 +244,9 @@ export class SignerHost {
     this.#callers.refresh();
     this.#compactHistory();
     const { synced, height, isReachable } = await checkBeaconHealth(this.#chain.beacon, signal);
+    if (isReachable) await this.#slots.learnTiming(signal);
     this.#horizon.recordHead(height);
+    this.#horizon.recordHead(this.#slots.slot);
     this.#attester.onHead(synced && !status.fault ? height : null);
     this.#publish();
     if (!status.isActivated) this.#refusedVotes.clear();
@@ -263,6 +277,7 @@ export class SignerHost {
       height,
       distress:
         status.fault ??
+        findClockDistress(this.#clock) ??
         this.shrinker.distress ??
         this.#callers.fault ??
         (isReachable

@@ -122,7 +122,7 @@ const withKeyFiles = (guarded: Attester, files: TekuHome): Attester => {
   };
 };
 
-class BeaconChain implements Network {
+export class BeaconChain implements Network {
   readonly chain;
   readonly key: Buffer;
   readonly publicKey: string;
@@ -136,6 +136,9 @@ class BeaconChain implements Network {
   readonly #state = { ...makeBeaconState(), slotsPerEpoch, keys: new Map(publicKeys.entries()) };
   readonly #clients: { site: Site; attester: Attester; lastDone: string }[] = [];
   readonly votes: Duty[] = [];
+  /** By machine: how many slots the clock of its client is ahead. The chain ignores such a vote. */
+  readonly aheadSlots = new Map<string, number>();
+  hasEmptySlots = false;
   #ticks: number;
   #isStalled = false;
 
@@ -170,6 +173,16 @@ class BeaconChain implements Network {
     };
   }
 
+  get slot(): number {
+    return Math.floor(this.#ticks / ticksPerSlot);
+  }
+
+  /** From now on its nodes show a genesis that fits this time, and their specification. */
+  publishGenesis(nowMs: number): void {
+    const genesisSeconds = (nowMs - (this.#ticks * slotMs) / ticksPerSlot) / 1_000;
+    Object.assign(this.#state, { genesisSeconds });
+  }
+
   stallFinality(isStalled: boolean): void {
     this.#isStalled = isStalled;
   }
@@ -180,10 +193,10 @@ class BeaconChain implements Network {
 
   tick(): void {
     this.#ticks += 1;
-    const slot = Math.floor(this.#ticks / ticksPerSlot);
+    const { slot } = this;
     const target = Math.floor(slot / slotsPerEpoch);
-    this.#state.head = slot;
-    if (!this.#isStalled)
+    if (!this.hasEmptySlots) this.#state.head = slot;
+    if (!this.#isStalled && !this.hasEmptySlots)
       Object.assign(this.#state, { finalized: target - 2, justified: target - 1 });
     if (this.#state.keys.size === 0) return;
     const source = this.#state.justified ?? 0;
@@ -200,7 +213,14 @@ class BeaconChain implements Network {
       if (process.stage !== 'running' || client.lastDone === attempt || isStalled?.()) continue;
       // Each attempt sees another head.
       const fill = `${index}${this.#ticks % ticksPerSlot}`;
-      const duty = { key, source, target, fill, slot };
+      const ownSlot = slot + (this.aheadSlots.get(client.site.name) ?? 0);
+      const duty = {
+        key: publicKeys[ownSlot % slotsPerEpoch] ?? '',
+        source,
+        target: Math.floor(ownSlot / slotsPerEpoch),
+        fill,
+        slot: ownSlot,
+      };
       const spare = spareKeys[slot % slotsPerEpoch];
       if (spare) {
         const extra = { ...duty, key: spare.publicKey };
@@ -210,6 +230,7 @@ class BeaconChain implements Network {
         if (!isSigned) return;
         client.lastDone = attempt;
         this.votes.push(duty);
+        if (ownSlot > slot) return;
         this.#state.voted.add(slot);
         onSigned(true);
       });
