@@ -20,6 +20,18 @@ const hasLeftOutage = ({ sent }: TrackedProblem, facts: TrackingFacts): boolean 
 const staysOpen = ({ code, sent }: TrackedProblem, { isSigning }: TrackingFacts): boolean =>
   sent !== undefined && !isSigning && problemKinds[code].alert?.groupBy === 'subject';
 
+/**
+ * A node's distress has not ended while a risk of two signers takes its place. Releases up to 0.6.0
+ * paged most such risks as distress.
+ */
+const isSuperseded = (
+  { code, node, sent }: TrackedProblem,
+  problems: readonly Problem[],
+): boolean =>
+  code === 'Distress' &&
+  sent !== undefined &&
+  problems.some((risk) => risk.code === 'TwoSignersRisk' && risk.node === (node ?? risk.node));
+
 export interface Tracking {
   /** Those that are in the list now, each with its entry in `all`. */
   readonly current: readonly { readonly problem: Problem; readonly tracked: TrackedProblem }[];
@@ -42,6 +54,8 @@ export const trackProblems = (
     if (excusedUntilMs > facts.nowMs && !sent) return [];
     return [{ problem, tracked: { code, node, detail, isExpected, hasSpare, sinceMs, sent } }];
   });
-  const lingering = unmatched.filter((tracked) => staysOpen(tracked, facts));
+  const lingering = unmatched.filter(
+    (tracked) => staysOpen(tracked, facts) || isSuperseded(tracked, problems),
+  );
   return { current, all: [...current.map(({ tracked }) => tracked), ...lingering] };
 };

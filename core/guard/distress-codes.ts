@@ -18,7 +18,9 @@ export type DistressTrait =
   /** A new term may cure it, once an operator has corrected the cause. */
   | 'rejectsTerm'
   /** It says nothing against a client that runs only with the key. */
-  | 'sparesClient';
+  | 'sparesClient'
+  /** The node, or a copy of it, can sign outside Baton's control. No maintenance excuses it. */
+  | 'risksTwoSigners';
 
 /** A code without traits is a plain fault of its node. So is one that only a later release knows. */
 const traitsByCode = {
@@ -32,7 +34,7 @@ const traitsByCode = {
   HealthUnknown: ['waiting', 'restarting', 'sparesClient'],
   UnitUnavailable: [],
   StartRefused: [],
-  NodeCloned: [],
+  NodeCloned: ['risksTwoSigners'],
   ClockLost: [],
 
   /** The guard has relinquished the term that the lease gives it. */
@@ -47,7 +49,7 @@ const traitsByCode = {
   CannotSign: ['refusing'],
 
   /** The validator can sign without its guard. */
-  OwnKey: [],
+  OwnKey: ['risksTwoSigners'],
   /** The guard only reports, because it cannot tell whether the validator has its own key. */
   KeyUnknown: [],
   /** The guard only reports: the validator has no key of its own, but is not bound to it yet. */
@@ -67,7 +69,7 @@ const traitsByCode = {
   TableReplaced: ['refusing'],
   ArbiterClosed: [],
   ArbiterSilent: [],
-  ArbiterWentBack: [],
+  ArbiterWentBack: ['risksTwoSigners'],
   KeyServiceFailed: [],
 
   // CometBFT.
@@ -88,7 +90,7 @@ const traitsByCode = {
   RestartPending: ['faultless'],
   ClientUnknown: [],
   ClientWiped: [],
-  KeysPresent: [],
+  KeysPresent: ['risksTwoSigners'],
   ProposerNotSet: [],
   VotesUnsupported: [],
 
@@ -97,19 +99,19 @@ const traitsByCode = {
   TowerMissing: ['waiting', 'restarting', 'loading'],
   AdminCallFailed: [],
   IdentityLost: [],
-  IdentityUnasked: [],
+  IdentityUnasked: ['risksTwoSigners'],
   IdentityUnknown: [],
 
   // NEAR.
   ShardsNotTracked: [],
   ValidatorLost: [],
-  ValidatorUnasked: [],
+  ValidatorUnasked: ['risksTwoSigners'],
 
   // Polkadot.
   KeysLost: [],
-  KeysUnasked: [],
+  KeysUnasked: ['risksTwoSigners'],
   /** Distinct keys: the chain has made this standby the signer. */
-  KeysActive: ['faultless'],
+  KeysActive: ['faultless', 'risksTwoSigners'],
   /** The stash has registered this node's keys, which are not active yet. */
   KeysPending: ['faultless'],
   KeysInactive: [],
@@ -117,7 +119,7 @@ const traitsByCode = {
   SessionKeysMissing: [],
   SetKeysNeeded: ['waiting'],
   /** The node has the active keys, and stays stopped until it is activated. */
-  StoppedWithKeys: ['waiting'],
+  StoppedWithKeys: ['waiting', 'risksTwoSigners'],
   NodeKeptDown: ['waiting'],
 } as const satisfies Record<string, readonly DistressTrait[]>;
 

@@ -1,5 +1,5 @@
 import type { DownKind, NodeReport } from '../safety/report.ts';
-import type { DistressCode } from './distress-codes.ts';
+import { listDistressTraits, type DistressCode } from './distress-codes.ts';
 
 /** A problem on a node that its guard reports. */
 export interface Distress {
@@ -36,6 +36,16 @@ export const toDistress = (error: unknown): Distress =>
   error instanceof DistressError
     ? { code: error.code, message: error.detail }
     : { code: null, message: (error as Error).message };
+
+/**
+ * A report has room for one distress. The guard's own comes first, but it lasts, and must not hide
+ * a client that has got a key behind its back. Active session keys may be in order, so they wait.
+ */
+export const pickDistress = (own: Distress | null, health: Distress | null): Distress | null => {
+  const traits = health ? listDistressTraits(health.code) : [];
+  const mayBeInOrder = traits.includes('faultless') || traits.includes('waiting');
+  return traits.includes('risksTwoSigners') && !mayBeInOrder ? health : (own ?? health);
+};
 
 /** An endpoint as messages name it: without the credentials that its URL may hold. */
 export const formatAddress = (url: string): string =>

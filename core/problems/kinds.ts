@@ -140,7 +140,14 @@ const kinds = {
   Recovered: { ...statusOnly, concern: 'recovered', level: 'note', runbook: 'ApprovalWaiting' },
 
   // Its nodes.
-  /** It may mean a second signer, so an open incident must not hide it. */
+  /** A guard reports a code with the trait `risksTwoSigners`. No pause or open incident hides it. */
+  TwoSignersRisk: {
+    ...page,
+    concern: 'at risk of two signers',
+    metric: 'NeedsPerson',
+    ignoresPause: true,
+  },
+  /** Its cause is not that of an outage, so an open incident must not hide it. */
   Distress: { ...page, concern: 'in distress', metric: 'NeedsPerson' },
   GuardSilent: {
     ...page,
@@ -157,13 +164,6 @@ const kinds = {
     ...page,
     concern: 'signing on its standby',
     severity: 'warning',
-    ignoresPause: true,
-  },
-  /** The holder may have the active keys too, or the node that has them is kept stopped. */
-  KeysOnStandby: {
-    ...page,
-    concern: 'left with its active keys on a standby',
-    metric: 'NeedsPerson',
     ignoresPause: true,
   },
   /** Reports differ in age, so only the survey's own polls can show two signers. */

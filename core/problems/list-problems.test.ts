@@ -125,7 +125,7 @@ test.each<[Shown, SnapshotOverrides]>([
   [
     finding(
       'act',
-      'in distress',
+      'at risk of two signers',
       expect.stringContaining('birch') as string,
       expect.stringContaining('--hand-over') as string,
     ),
@@ -146,7 +146,7 @@ test.each<[Shown, SnapshotOverrides]>([
   [
     finding(
       'act',
-      'in distress',
+      'at risk of two signers',
       expect.stringContaining('amber') as string,
       expect.stringContaining('--hand-over') as string,
     ),

@@ -5,13 +5,14 @@ import { listDutyFindings } from './duty-problems.ts';
 import type { Evaluation } from './evaluation.ts';
 import { levels, problemKinds } from './kinds.ts';
 import { findMainProblem } from './main-problem.ts';
-import { listActiveStandbys, listNodeFindings, listOpenGates } from './node-problems.ts';
+import { listNodeFindings, listOpenGates } from './node-problems.ts';
 import { toValidatorState } from './nodes.ts';
 import { listObservedFindings } from './observed-problems.ts';
 import { listObstacleFindings } from './obstacles/findings.ts';
 import { expectedForMs, type Sightings } from './obstacles/obstacle.ts';
 import { getPauseEndMs } from './pause.ts';
 import { toProblem, type Finding, type Problem } from './problem.ts';
+import { listSignerRisks } from './signer-risks.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import { findTracked } from './survey-notes.ts';
 
@@ -105,11 +106,15 @@ export const listProblems = (
   const judged = nodes.filter(
     ({ holder }) => areReportsUsable && !(holder && main?.code === 'KeptDown'),
   );
+  const risks = listSignerRisks(snapshot, evaluation);
+  const repeatsRisk = ({ code, node }: Finding): boolean =>
+    code === 'Distress' && risks.some((risk) => risk.node === node);
   const problems = completeAll([
+    ...risks.filter(({ code }) => code === 'TwoSignersRisk'),
     ...(main ? [main] : []),
-    ...listActiveStandbys(snapshot, evaluation),
+    ...risks.filter(({ code }) => code !== 'TwoSignersRisk'),
     ...listOpenGates(snapshot, evaluation),
-    ...listNodeFindings(snapshot, evaluation, judged),
+    ...listNodeFindings(snapshot, evaluation, judged).filter((finding) => !repeatsRisk(finding)),
     ...listOtherTable(snapshot, main),
     ...listObstacleFindings(snapshot, inspected),
   ]);

@@ -1,10 +1,5 @@
-import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
-import {
-  describeActiveStandby,
-  seemsToHaveKeys,
-  isHolderSuperseded,
-} from '../failover/readiness/distinct-keys.ts';
-import { formatHandOver, getKeyState } from '../failover/readiness/own-key.ts';
+import { hasDistressTrait } from '../compat/legacy-text.ts';
+import { isHolderSuperseded } from '../failover/readiness/distinct-keys.ts';
 import { endWithPeriod, formatDuration } from '../format.ts';
 import { getLogCommand, getRestartCommand, getUnmaskCommand } from '../guard/installed-facts.ts';
 import {
@@ -14,7 +9,6 @@ import {
 } from '../guard/settings-digest.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { isMidMove } from '../safety/resumption.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { Advice } from './kinds.ts';
 import { findUnproven } from './lockout.ts';
@@ -28,24 +22,6 @@ type NodeFinding = Omit<Finding, 'node'>;
 
 /** The survey sees a Watch that has stopped within this time. */
 const watchedForMs = 60_000;
-
-/** Also during a drain or a quarantine: that is when an operator would stop the node. */
-export const listActiveStandbys = (
-  { config, lease, reports }: ValidatorSnapshot,
-  { nodes }: Evaluation,
-): Finding[] => {
-  if (!config || !lease || isMidMove(lease)) return [];
-  const holder = nodes.find((node) => node.holder)?.current ?? undefined;
-  return nodes
-    .filter((node) => !node.holder)
-    .flatMap(({ id, name }): Finding[] => {
-      const report = reports[id];
-      const advice = describeActiveStandby(config, { name, report }, holder);
-      const hasTakenOver = reportsDistress(report, 'KeysActive') && !seemsToHaveKeys(holder);
-      const code = hasTakenOver ? 'StandbySigning' : 'KeysOnStandby';
-      return advice ? [{ code, node: name, ...advice }] : [];
-    });
-};
 
 export const listOpenGates = (
   { validator, lease }: ValidatorSnapshot,
@@ -86,14 +62,10 @@ const checkStandbySettings = (
 /** The holder, or a member of an active-active validator. */
 const checkSigner = (
   snapshot: ValidatorSnapshot,
-  { name, holder, current }: NodeView & { readonly current: NodeReport },
+  { name, current }: NodeView & { readonly current: NodeReport },
 ): NodeFinding | null => {
-  const { validator, config, lease, watchAlive, atMs } = snapshot;
+  const { config, lease, watchAlive, atMs } = snapshot;
   const showLog = getLogCommand(snapshot.validator);
-  if (holder && getKeyState(current) === 'own') {
-    const text = `The holder ${name} has its own key again, so no failover is possible. Correct whatever put it there. Then repeat the hand-over, which restarts the validator. On ${name}:`;
-    return { code: 'Distress', text, command: formatHandOver(validator, undefined) };
-  }
   // The problem of the standby says that.
   if (lease && isHolderSuperseded(snapshot.reports, lease.holder)) return null;
   if (current.distress !== null) {
@@ -120,13 +92,8 @@ const checkNode = (
   { health, couldMove }: Evaluation,
   node: NodeView,
 ): NodeFinding | null => {
-  const { validator, lease } = snapshot;
+  const { lease } = snapshot;
   const { name, holder, guard, current } = node;
-  // Also if it is drained, quarantined or silent: it signs when its validator starts.
-  if (lease && !holder && getKeyState(snapshot.reports[node.id]) === 'own') {
-    const text = `The standby ${name} has its own key, so it can sign beside the holder, and no failover is possible. If it is gone, run baton node remove ${name} --validator ${validator} --gone. Otherwise, on ${name}:`;
-    return { code: 'Distress', text, command: formatHandOver(validator, undefined) };
-  }
   // A machine that is drained or was fenced is expected to be down.
   if (!holder && (node.drain !== null || node.quarantined)) return null;
   if (holder && snapshot.running.length > 0) return null;

@@ -2,7 +2,7 @@ import type { Health } from '../../chains/interface/node/driver.ts';
 import { BatonError } from '../../core/errors.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { fitTiming, hasArmedTerm } from '../../core/guard/declaration.ts';
-import { toDistressFields, type Distress } from '../../core/guard/distress.ts';
+import { pickDistress, toDistressFields, type Distress } from '../../core/guard/distress.ts';
 import { maxReportIntervalMs } from '../../core/guard/pace.ts';
 import {
   encodeTakeoverWait,
@@ -437,7 +437,7 @@ export class Reporter {
         message: `another guard with this node's identity is trying to report (${rival.id}). Find the copied machine and shut it down.`,
       };
     }
-    return this.distress ?? this.health.distress;
+    return pickDistress(this.distress, this.health.distress);
   }
 
   #buildReport(changes: Partial<ReportFields>): NodeReport & { writer: string; after: number } {

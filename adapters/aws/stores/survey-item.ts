@@ -99,6 +99,8 @@ const codesByConcern = new Map(
     .filter((code) => problemKinds[code].alert && !isObstacleCode(code))
     .map((code) => [problemKinds[code].concern, code]),
 );
+// Releases up to 0.6.0 store this for Polkadot's distinct keys.
+codesByConcern.set('left with its active keys on a standby', 'TwoSignersRisk');
 
 /** A concern of a later release counts as distress, so that its page is still resolved. */
 const unpackProblems = (stored: StoredProblems): TrackedProblem[] =>

@@ -1,0 +1,72 @@
+import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
+import type { ValidatorConfig } from '../config/config.ts';
+import {
+  describeActiveStandby,
+  reportsActiveKeys,
+  seemsToHaveKeys,
+} from '../failover/readiness/distinct-keys.ts';
+import { formatHandOver } from '../failover/readiness/own-key.ts';
+import { endWithPeriod } from '../format.ts';
+import { getLogCommand } from '../guard/installed-facts.ts';
+import { isMidMove } from '../safety/resumption.ts';
+import type { Evaluation } from './evaluation.ts';
+import type { NodeView } from './nodes.ts';
+import type { Finding } from './problem.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+
+/**
+ * The nodes that can sign outside Baton's control. Maintenance is when that happens, so a drain, a
+ * quarantine or a move excuses none. A node's last report counts however old it is, because a client
+ * can sign while its guard is down.
+ */
+
+type Snapshot = ValidatorSnapshot & { readonly config: ValidatorConfig };
+
+/** With distinct keys the holder should have the active keys, and so should the target of a move. */
+const checkActiveKeys = (
+  { config, lease, reports }: Snapshot,
+  { nodes }: Evaluation,
+  { id, name, holder: isHolder }: NodeView,
+): Finding | null => {
+  const report = reports[id];
+  const holder = nodes.find((node) => node.holder)?.current ?? undefined;
+  const advice = describeActiveStandby(config, { name, report }, holder);
+  if (!lease || isHolder || !advice) return null;
+  const isSigning = reportsDistress(report, 'KeysActive');
+  if (isSigning && seemsToHaveKeys(holder)) return { code: 'TwoSignersRisk', ...advice };
+  if (isMidMove(lease) && (isSigning || lease.candidate === id)) return null;
+  return { code: isSigning ? 'StandbySigning' : 'TwoSignersRisk', ...advice };
+};
+
+const checkOwnKey = (
+  { validator, config, lease, readErrors }: Snapshot,
+  { name, holder }: NodeView,
+): Finding | null => {
+  // Before its first lease, a validator rightly signs with its own key.
+  if (!lease && config.custody !== 'gate' && readErrors.malformed === null) return null;
+  const repair = `Correct whatever put it there. Then repeat the hand-over, which restarts the validator. On ${name}:`;
+  let text = `${name} has its own key again, so it can sign beside the other nodes. ${repair}`;
+  if (holder) {
+    text = `The holder ${name} has its own key again, so no failover is possible. ${repair}`;
+  } else if (lease) {
+    text = `The standby ${name} has its own key, so it can sign beside the holder, and no failover is possible. If it is gone, run baton node remove ${name} --validator ${validator} --gone. Otherwise, on ${name}:`;
+  }
+  return { code: 'TwoSignersRisk', text, command: formatHandOver(validator, undefined) };
+};
+
+const checkNode = (snapshot: Snapshot, evaluation: Evaluation, node: NodeView): Finding | null => {
+  const report = snapshot.reports[node.id];
+  if (!report?.distress || !hasDistressTrait(report, 'risksTwoSigners')) return null;
+  if (reportsActiveKeys(report)) return checkActiveKeys(snapshot, evaluation, node);
+  if (reportsDistress(report, 'OwnKey')) return checkOwnKey(snapshot, node);
+  const text = `Two nodes could sign, because the guard of ${node.name} reports: ${endWithPeriod(report.distress)} On ${node.name}:`;
+  return { code: 'TwoSignersRisk', text, command: getLogCommand(snapshot.validator) };
+};
+
+export const listSignerRisks = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Finding[] => {
+  const { config } = snapshot;
+  return evaluation.nodes.flatMap((node) => {
+    const finding = config && checkNode({ ...snapshot, config }, evaluation, node);
+    return finding ? [{ ...finding, node: node.name }] : [];
+  });
+};
