@@ -29,6 +29,8 @@ export interface KeyPlan {
   readonly removed: readonly ChainKey[];
   /** The validator, narrowed to the keys that must be silent, or null if there are none. */
   readonly mustBeSilent: ValidatorConfig | null;
+  /** The public keys that an enrolled validator gains, and that may have signed elsewhere. */
+  readonly joining?: readonly string[];
 }
 
 type KeyedConfig = { readonly config: ValidatorConfig; readonly keys: readonly ChainKey[] };

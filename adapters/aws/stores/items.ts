@@ -76,6 +76,7 @@ export const itemKeys = {
   planned: (validator: string) => `planned#${validator}`,
   vault: (validator: string) => `vault#${validator}`,
   stagedVault: (validator: string) => `vault#${validator}#staged`,
+  stagedHistory: (validator: string) => `vault#${validator}#staged#history`,
   unusedBox: (validator: string, hash: string) => `vault#${validator}#unused#${hash}`,
   approval: (id: string) => `approval#${id}`,
   approvals: (validator: string) => `approvals#${validator}`,

@@ -67,6 +67,9 @@ export const listBoxes = (record: Vault): { box: string; dataKey: string }[] =>
 /** Empty when nothing is staged: a custodian may put items, but not delete them. */
 const stagedItem = z.strictObject({ vault: vault.optional(), hash: z.string().optional() });
 
+/** An item of its own, because the staged one may be full. `hash` names the staged key. */
+const historyItem = z.strictObject({ hash: z.string(), publicKeys: z.array(z.string()) });
+
 const detailsKey = (validator: ValidatorId, key: Vault): string =>
   `${itemKeys.vault(validator)}#details#${hashJson(key)}`;
 
@@ -160,6 +163,21 @@ export class Vaults {
   #putStaged(validator: ValidatorId, record: Vault, condition: Condition | null): Promise<boolean> {
     const item = { vault: record, hash: hashJson(record), needs: listNeeds(record) };
     return putIf(this.#table, itemKeys.stagedVault(validator), item, condition);
+  }
+
+  /** The Ethereum keys whose attestations this staged key's watermark is known to cover. */
+  async readKeysWithHistory(validator: ValidatorId, staged: Vault): Promise<string[]> {
+    const item = await readParsed(this.#table, itemKeys.stagedHistory(validator), historyItem);
+    return item?.hash === hashJson(staged) ? item.publicKeys : [];
+  }
+
+  async writeKeysWithHistory(
+    validator: ValidatorId,
+    staged: Vault,
+    publicKeys: readonly string[],
+  ): Promise<void> {
+    const item = { hash: hashJson(staged), publicKeys };
+    await putItem(this.#table, itemKeys.stagedHistory(validator), item, null);
   }
 
   /** Does nothing if another key has been staged since. */

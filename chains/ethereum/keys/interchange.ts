@@ -193,10 +193,16 @@ export const isUnusedInterchange = (text: string): boolean => {
   );
 };
 
-/** The network and keys of a valid export. */
-export const describeInterchange = (text: string): { network: string; publicKeys: string[] } => {
+/** The network and keys of a valid export, and those of the keys that have an attestation in it. */
+export const describeInterchange = (
+  text: string,
+): { network: string; publicKeys: string[]; attesters: string[] } => {
   const { metadata, data } = interchange.parse(JSON.parse(text));
-  return { network: metadata.genesis_validators_root, publicKeys: data.map((key) => key.pubkey) };
+  return {
+    network: metadata.genesis_validators_root,
+    publicKeys: data.map((key) => key.pubkey),
+    attesters: data.filter((key) => key.signed_attestations.length > 0).map((key) => key.pubkey),
+  };
 };
 
 /** Formats these messages, keyed by public key, as an export. */

@@ -1,5 +1,6 @@
 import { findRefusal } from '../../../adapters/aws/poll.ts';
 import { pluralize } from '../../../core/format.ts';
+import { reviewHistories } from '../../operations/admission/history.ts';
 import type { Context } from '../../operations/context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -94,6 +95,10 @@ export const plan = async (
   const pending = counts.enrol + counts.change + monitoredCount > 0;
   const warning = await reviewStack(context, diff);
   const placement = await reviewPlacement(context, diff);
+  const histories: string[] = [];
+  for (const { config, before } of changes) {
+    if (before) histories.push(...(await reviewHistories(context, config, before)));
+  }
   return {
     lines: [
       ...changes.flatMap(formatChange),
@@ -111,6 +116,7 @@ export const plan = async (
         file,
         changes.map(({ config }) => config),
       ),
+      ...histories,
       ...placement.flatMap(formatPlacementWarning),
       ...(risky === 0
         ? []

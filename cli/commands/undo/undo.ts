@@ -4,6 +4,7 @@ import { checkValidator } from '../../../core/config/check.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
+import { blocksAttestations } from '../../../core/failover/assess/check-source.ts';
 import { endClaim, isEnded } from '../../../core/safety/lease.ts';
 import { formatDuty, getLastCoveredHeight } from '../../../core/safety/watermark.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
@@ -13,6 +14,7 @@ import {
   withClaims,
 } from '../../operations/admission/admit.ts';
 import { requireNoKeyOnNodes } from '../../operations/admission/handed-over.ts';
+import { findStall, type Stall } from '../../operations/admission/history.ts';
 import { highestWatermark, raiseStartingWatermark } from '../../operations/admission/watermark.ts';
 import { explainsSignatures } from '../../operations/admission/own-signer.ts';
 import { adviseUnconfirmed, type ChainNotSeenOption } from '../../operations/admission/silence.ts';
@@ -34,6 +36,7 @@ export type UndoOptions = ChainNotSeenOption & Pick<ApplyOptions, 'yes' | 'attes
 const requireNoFutureDuty = async (
   { records, chains, clock }: Context,
   config: ValidatorConfig,
+  stall: Stall | null,
 ): Promise<void> => {
   for (const node of config.nodes) {
     const duty = highestWatermark(config, [
@@ -41,7 +44,12 @@ const requireNoFutureDuty = async (
     ]);
     if (duty === null) continue;
     const head = await chains.getHead(config, clock.timeout(getQueryMs(config)));
-    if (head !== null && head >= getLastCoveredHeight(duty, getDutyNumbering(config))) continue;
+    const isPast = head !== null && head >= getLastCoveredHeight(duty, getDutyNumbering(config));
+    const isOnOtherFork =
+      duty.kind === 'eip3076' &&
+      stall?.justification &&
+      blocksAttestations(duty.source, stall.justification);
+    if (isPast && !isOnOtherFork) continue;
     throw new BatonError(
       'WatermarkUnknown',
       `the client on ${node.name} has signed ${formatDuty(duty)}, which the chain is not seen to have passed`,
@@ -50,6 +58,27 @@ const requireNoFutureDuty = async (
       },
     );
   }
+};
+
+/**
+ * The keys of an ended lease were free to leave, and a stalled chain cannot show that they stayed
+ * unused. No history can be added either, so only the operator's own check lets them return.
+ */
+const requireUnusedSinceEnd = async (
+  context: Context,
+  config: ValidatorConfig,
+  { chainNotSeen }: ChainNotSeenOption,
+): Promise<void> => {
+  const stall = await findStall(context, config);
+  await requireNoFutureDuty(context, config, stall);
+  if (!stall || chainNotSeen) return;
+  throw new BatonError(
+    'WatermarkUnknown',
+    `${config.id}: ${stall.cause}, and a key that attests on another fork looks silent; nothing was written`,
+    {
+      fix: 'Run this again once the vantages show that the chain finalizes. Only if you have checked yourself that no client has had the keys since the lease ended, add --chain-not-seen.',
+    },
+  );
 };
 
 const changedMeanwhile = (id: string): BatonError =>
@@ -99,7 +128,7 @@ const restoreRetired = async (
   );
   if (admission) {
     const isSilent = await requireSilentKeys(context, [admission], adviseUnconfirmed(options));
-    if (isEnded(lease)) await requireNoFutureDuty(context, config);
+    if (isEnded(lease)) await requireUnusedSinceEnd(context, config, options);
     await withClaims(context, admission, {
       prepare: (signedBefore) =>
         raiseStartingWatermark(context, admission, { signedBefore, isSilent }),

@@ -49,7 +49,10 @@ const readHeldKeys = async (
   );
 };
 
-/** A key that never left needs no statement, and no silence if its signatures are the holder's. */
+/**
+ * A key that never left needs no statement and no history, and no silence if its signatures are the
+ * holder's. Sets `joining` to the others.
+ */
 export const exemptHeldKeys = async <Plan extends SelectedKey & KeyPlan>(
   context: Context,
   plan: Plan,
@@ -57,14 +60,16 @@ export const exemptHeldKeys = async <Plan extends SelectedKey & KeyPlan>(
   const { config, vault, mustBeSilent } = plan;
   if (!mustBeSilent || !vault) return plan;
   const held = await readHeldKeys(context, config, vault);
-  const joining = listKeys(mustBeSilent);
-  const unheld = joining.filter(({ publicKey }) => !held.has(publicKey));
-  if (unheld.length === joining.length) return plan;
+  const added = listKeys(mustBeSilent);
+  const unheld = added.filter(({ publicKey }) => !held.has(publicKey));
+  const joining = unheld.flatMap(({ publicKey }) => publicKey ?? []);
+  if (unheld.length === added.length) return { ...plan, joining };
   const returning = plan.returning?.filter((key) => !held.has(key)) ?? [];
   const own = narrowToKeys(config, withoutKeys(listKeys(config), unheld));
-  if (!(await explainsSignatures(context, own))) return { ...plan, returning };
+  if (!(await explainsSignatures(context, own))) return { ...plan, joining, returning };
   return {
     ...plan,
+    joining,
     returning,
     mustBeSilent: unheld.length === 0 ? null : narrowToKeys(config, unheld),
   };

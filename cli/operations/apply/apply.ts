@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
+import { requireHistories } from '../admission/history.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { reviewVantages } from '../stack/vantage-reach.ts';
@@ -153,6 +154,7 @@ export const apply = async (
   const attest = await readStatement(context, enrolling, options);
   requireStatement('enrolling', enrolling, attest);
   const admissions = await admit(context, stored, options);
+  for (const line of await requireHistories(context, admissions)) context.output.progress(line);
   const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
   const newKeys = admissions.filter(({ mustBeSilent }) => mustBeSilent);
   for (const { warning } of (await readStartingPoints(context, newKeys)).values()) {
@@ -220,6 +222,7 @@ export const apply = async (
     confirmSilence(context, admissions, { ...options, attest: statement }));
   if (silence === 'declined') return refused;
   // The operator may have taken an hour, and the old signer may have signed until a moment ago.
+  await requireHistories(context, admissions);
   const starts = await readStartingPoints(context, newKeys);
   const isSilent = silence === 'confirmed';
   const job = { ...options, starts, accept, statement: attest, isSilent };

@@ -6,7 +6,7 @@ import { hasKeySet } from '../../../core/admission/keys.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { isSameWatermark } from '../../../core/safety/watermark.ts';
+import { covers, isSameWatermark } from '../../../core/safety/watermark.ts';
 import { parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { checkFarWatermark, requireAccepted } from '../plan/watermarks.ts';
@@ -190,10 +190,32 @@ interface SealJob {
   readonly warn: Warn;
 }
 
+/**
+ * Records which keys of a newly staged vault have brought their history, now or with the vault that
+ * was staged before. Admission asks for that while the chain does not finalize.
+ */
+const recordHistories = async (
+  { records: { vaults } }: Context,
+  { validator, state, target: { staged } }: SealJob,
+  record: Vault,
+  sealedKeys: readonly string[] = [],
+): Promise<void> => {
+  const { watermark } = record;
+  if (watermark?.kind !== 'eip3076') return;
+  const isKept = staged?.watermark?.kind === 'eip3076' && covers(watermark, staged.watermark);
+  const attesters = new Set(state?.attesters);
+  const keys = new Set([
+    ...(isKept ? await vaults.readKeysWithHistory(validator, staged) : []),
+    ...sealedKeys.filter((key) => attesters.has(key)),
+  ]);
+  await vaults.writeKeysWithHistory(validator, record, [...keys]);
+};
+
 const sealAddition = async (
   context: Context,
-  { validator, file, options, target, state, writeRecovery, warn }: SealJob,
+  job: SealJob,
 ): Promise<CommandResult<typeof sealJson>> => {
+  const { validator, file, options, target, state, writeRecovery, warn } = job;
   const base = await readAdditionBase(context, validator, target, warn);
   const { config, stored, staged } = target;
   const key = await loadKey(context, file, {
@@ -220,6 +242,7 @@ const sealAddition = async (
     const message = `somebody changed the staged keys of ${validator} in the meantime; nothing was sealed`;
     throw new BatonError('PlanChanged', message, { fix: 'Run the same command again.' });
   }
+  await recordHistories(context, job, record, publicKeys);
   const recovery = writeRecovery ? recoveryFile : null;
   if (recovery === null && options.identity === undefined) {
     warn(
@@ -245,8 +268,9 @@ const sealAddition = async (
 
 const sealWhole = async (
   context: Context,
-  { validator, file, options, target, state, writeRecovery, warn }: SealJob,
+  job: SealJob,
 ): Promise<CommandResult<typeof sealJson>> => {
+  const { validator, file, options, target, state, writeRecovery, warn } = job;
   if (!options.replace && (target.sealed ?? target.staged)) {
     throw new BatonError('AlreadyEnrolled', `${validator} already has a sealed key`, {
       fix:
@@ -284,6 +308,7 @@ const sealWhole = async (
   isStaged ||= !(await writeDirectly(context, validator, target, record));
   if (isStaged) {
     await context.records.vaults.stage(validator, record);
+    await recordHistories(context, job, record, key.publicKeys);
   } else {
     await context.records.unusedBoxes.erase(validator, unused);
     warnErased(target, key, unused, warn);

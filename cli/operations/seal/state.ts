@@ -30,6 +30,8 @@ export interface ImportedState {
   /** Only an Ethereum export names its network and its keys. */
   readonly network?: string;
   readonly publicKeys?: readonly string[];
+  /** The keys that have an attestation in it. */
+  readonly attesters?: readonly string[];
 }
 
 export const readState = (file: string): ImportedState => {

@@ -1,11 +1,12 @@
 import { DeleteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
-import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Vaults } from '../../../adapters/aws/stores/vault.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
 import { KeyClaims } from '../../../adapters/aws/stores/key-claims.ts';
 import { hashKeySet } from '../../../chains/ethereum/keys/key-set.ts';
+import { chains } from '../../../chains/queries/index.ts';
 import { listKeys } from '../../../cli/operations/seal/chain-keys.ts';
 import { apply } from '../../../cli/operations/apply/apply.ts';
 import { gate } from '../../../cli/operations/gate/gate.ts';
@@ -631,6 +632,8 @@ describe.each(['release', 'gate'])('sets of Ethereum keys under custody %s', (cu
   };
 
   test('share no key, and a removed key moves only after a fence', async () => {
+    const finality = vi.spyOn(chains, 'getJustification').mockResolvedValue({ epoch: 2, lag: 1 });
+    onTestFinished(() => finality.mockRestore());
     expect(await applySet('hub-1', [a, b])).toBe('ok');
     expect(await applySet(renamed, [c, b])).toBe('KeyInUse');
     expect(await applySet(renamed, [c])).toBe('ok');
