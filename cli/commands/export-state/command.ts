@@ -4,7 +4,7 @@ export const registerExportState = (program: Program, run: Run): void => {
   program
     .command('export-state <validator>')
     .description(
-      'print a state file for another signer, covering all that may have been signed; stop the holder first',
+      'print a state file for another signer, covering all that may have been signed; needs baton retire --stop first, or a closed arbiter',
     )
     .requiredOption(
       '--format <name>',

@@ -1,7 +1,10 @@
 import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import { getStateWriter } from '../../../chains/registries/sign-states.ts';
+import { hasKeySet } from '../../../core/admission/keys.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { isEnded } from '../../../core/safety/lease.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { listKeys } from '../../operations/seal/chain-keys.ts';
 import { readClaims } from '../../operations/admission/owners.ts';
@@ -32,8 +35,29 @@ const requireKeyUnmoved = async (
 };
 
 /**
- * `baton export-state`: prints the final watermark as another signer's state file, for leaving
- * Baton or running a signer beside it.
+ * Refuses unless the validator is retired and its lease has ended. Silence is no fence: a stopped
+ * holder signs again when its guard starts, and a failover gives the key to a standby.
+ * `readFinalWatermark` checks an arbiter, and reports a missing lease.
+ */
+const requireOutOfService = async (context: Context, config: ValidatorConfig): Promise<void> => {
+  const { id } = config;
+  const lease = await context.lease.read(id);
+  if (!lease || (isEnded(lease) && (await context.records.past.retirement(id)))) return;
+  const guide = hasKeySet(config)
+    ? 'docs/guides/ethereum.md#back-to-a-wallet (for a key that has left the set, add --key instead)'
+    : 'docs/operations/keys.md#back-to-a-plain-key-file';
+  throw new BatonError(
+    isEnded(lease) ? 'StillInUse' : 'HolderSigns',
+    `a node of ${id} may still sign, or get the key, so the file could miss later signatures`,
+    {
+      fix: `To take the key out of Baton, first read ${guide}. Then stop the signing with this command, and export again: baton retire ${id} --stop`,
+    },
+  );
+};
+
+/**
+ * `baton export-state`: prints the final watermark as another signer's state file, once Baton can no
+ * longer give the key to any node.
  */
 export const exportState = async (
   context: Context,
@@ -46,20 +70,19 @@ export const exportState = async (
   const removed = options.key && (await selectRemovedKeys(context, stored, options.key));
   const config = removed ?? stored;
   const formatState = getStateWriter(config, options.format);
-  const hasLease = config.custody === 'release';
-  // A closed arbiter frees its key even before the retirement.
-  if (retired || removed || !hasLease) {
-    await requireKeyUnmoved(context, { ...retired, config });
-  }
-  const watermark =
-    (removed && (await readRemovedWatermark(context, stored, removed))) ??
-    (await readFinalWatermark(context, config, (lease) =>
+  await requireKeyUnmoved(context, { ...retired, config });
+  const readFinal = (): Promise<Watermark> =>
+    readFinalWatermark(context, config, (lease) =>
       requireNoLaterSignature(context, config, lease, options),
-    ));
-  if (retired && !removed && hasLease && !isEnded(await context.lease.read(validator))) {
-    context.output.progress(
-      `! The holder of ${validator} signs again when its guard starts. Before you start another signer, end the lease: baton retire ${validator} --stop`,
     );
+  let watermark: Watermark;
+  if (removed) {
+    watermark = (await readRemovedWatermark(context, stored, removed)) ?? (await readFinal());
+  } else {
+    await requireOutOfService(context, config);
+    watermark = await readFinal();
+    // The chain's silence can take minutes to confirm, and someone may have run `undo` meanwhile.
+    await requireOutOfService(context, config);
   }
   const text = formatState(watermark);
   return {

@@ -188,11 +188,14 @@ export const readRemovedWatermark = async (
   // The vault is read first, so that no later release can have the keys.
   const vault = await context.records.readVault(config.id);
   const lease = await context.lease.read(config.id);
-  if (config.custody === 'release' && (!lease || isEnded(lease))) return null;
+  const hasNoHolder = config.custody === 'release' && (!lease || isEnded(lease));
+  // After an `undo`, a failover can release the vault although the lease has ended.
+  if (hasNoHolder && (!lease || (await context.records.past.retirement(config.id)))) return null;
   if (!vault || isKeySetStale(config, vault)) {
     const message = `the sealed keys of ${config.id} are not yet those of its configuration`;
     throw new BatonError('StillInUse', message, { fix: applyAgain });
   }
+  if (hasNoHolder) return null;
   const removal = { config, removed, vault };
   const watermark = lease
     ? await readEarlierTerms(context, removal, lease)

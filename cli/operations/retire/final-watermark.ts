@@ -16,7 +16,7 @@ import { readArbiter } from '../arbiter-lanes.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { observeValidator } from '../validator-state.ts';
 
-/** A holder that is cut off from AWS reports nothing, and neither does a signer outside Baton. */
+/** An attestation may be false, and a signer outside Baton reports nothing. */
 export const requireNoLaterSignature = async (
   context: Context,
   config: ValidatorConfig,
@@ -87,7 +87,7 @@ export const requireEstimate = (
 
 /**
  * An upper bound on what may have been signed: the head plus a margin, and never below the lease's
- * watermark. An active-active validator has no lease, and its closed arbiter knows the last duty.
+ * watermark. The lease must have ended. An active-active validator has no lease, and its closed arbiter knows the last duty.
  * @throws BatonError HolderSigns while the holder's gate is open or the key signs, because later
  * signatures would be missing.
  */
@@ -112,9 +112,7 @@ export const readFinalWatermark = async (
     throw new BatonError(
       'HolderSigns',
       `${nodeLabel(config, lease.holder)} is still signing, so the file would miss its later signatures`,
-      {
-        fix: 'Stop its guard with systemctl stop on that node, which also stops the validator. Then run this again.',
-      },
+      { fix: 'Its guard stops once it reads the ended lease. Run this again, or power it off.' },
     );
   }
   let head = await readHead(context, config);

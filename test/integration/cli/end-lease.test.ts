@@ -21,7 +21,6 @@ import {
   hub,
   records,
   set,
-  text,
   useCli,
 } from '../../support/cli/cli-harness.ts';
 import {
@@ -110,17 +109,6 @@ test('the vote in the proof of the last failover stays recorded', async () => {
   await runGuard();
   await stop();
   expect(await records().votes.read(hub)).toEqual([{ node: birch, watermark: vote }]);
-});
-
-test('export-state of a retired validator warns until the lease has ended', async () => {
-  await enrolKey('hub-1');
-  await retirement();
-  expect(await run('export-state', 'hub-1', '--format', 'tmkms')).toBe('ok');
-  expect(text).toContain('baton retire hub-1 --stop');
-  await runGuard();
-  await stop();
-  expect(await run('export-state', 'hub-1', '--format', 'tmkms')).toBe('ok');
-  expect(text).not.toContain('baton retire hub-1 --stop');
 });
 
 test('export-state refuses once the key has gone to another id', async () => {
@@ -239,13 +227,4 @@ test.each([
     (error: Error) => error.name,
   );
   expect([result, sent.length]).toEqual([expected, 1]);
-});
-
-test('no sign state is exported while a holder whose guard is silent still signs', async () => {
-  const exportState = () => run('export-state', 'hub-1', '--format', 'tmkms');
-  await enrolKey('hub-1');
-  chainSignedBy(hubKey);
-  expect(await exportState()).toBe('HolderSigns');
-  chainSignedBy();
-  expect(await exportState()).toBe('ok');
 });

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { chainSignedBy } from '../../support/cli/admission-harness.ts';
+import { chainSignedBy, runGuard } from '../../support/cli/admission-harness.ts';
 import {
   alive,
   baton,
@@ -19,9 +19,14 @@ beforeEach(() => {
   chainSignedBy();
 });
 
-test('prints the head plus a margin, in each signer format of the chain', async () => {
+const leave = async (): Promise<void> => {
   await enrolled();
-  alive([birch]);
+  await runGuard();
+  expect(await baton('retire', 'hub-1', '--stop', '--yes')).toBe(0);
+};
+
+test('prints the head plus a margin, in each signer format of the chain', async () => {
+  await leave();
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(0);
   expect(printedJson).toEqual({
     validator: 'hub-1',
@@ -46,7 +51,7 @@ test('is refused while the holder signs', async () => {
 });
 
 test('prints nothing if the watermark is unknown', async () => {
-  await enrolled();
+  await leave();
   set({ head: null });
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(4);
   expectError({ code: 'WatermarkUnknown' });

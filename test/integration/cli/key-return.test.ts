@@ -239,12 +239,10 @@ describe('a holder that is cut off from AWS', () => {
     await enrolKey('hub-1');
     await run('retire', 'hub-1', '--yes');
     set({ caller: alex });
-    expect([await exportState(), await exportState('--chain-not-seen')]).toEqual([
-      'ProbeFailed',
-      'ok',
-    ]);
+    expect(await exportState('--chain-not-seen')).toBe('HolderSigns');
     expect(await stop('--attest', destroyed)).toBe('ProbeFailed');
     expect(await stop('--attest', `${destroyed} Chain not seen.`)).toBe('ok');
+    expect(await exportState()).toBe('ok');
   });
 });
 

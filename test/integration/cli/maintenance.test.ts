@@ -100,7 +100,7 @@ test('a retired validator keeps its lease and key, cannot move, and returns only
   expect(await refusal('failover', 'hub-1')).toEqual([2, 'ValidatorUnknown']);
   expect(await refusal('apply', path, '--yes')).toEqual([4, 'ValidatorRetired']);
   chainSignedBy();
-  expect(await baton('export-state', 'hub-1', '--format', 'tmkms')).toBe(0);
+  expect(await refusal('export-state', 'hub-1', '--format', 'tmkms')).toEqual([4, 'HolderSigns']);
   expect(await baton('undo', 'hub-1', '--yes')).toBe(0);
   expect([
     await records().readFleet(),

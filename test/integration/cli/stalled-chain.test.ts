@@ -156,7 +156,7 @@ test.each<[string, () => void, string]>([
     () => Object.assign(beacon, { justified: 19, behind: 24 }),
     refused,
   ],
-])('on a chain that %s, adding an active key gives %s', async (_, arrange, expected) => {
+])('adding an active key without a history, on a chain that %s', async (_, arrange, expected) => {
   await enrol([1]);
   await seal([2], '--add');
   stall();

@@ -72,8 +72,8 @@ export const leavingBugs: readonly Bug[] = [
   },
   {
     name: 'state-exported-while-it-signs',
-    story: 'export-state takes a guard that does not report for a holder that does not sign.',
-    edits: [edit('cli/operations/retire/final-watermark.ts', 'await requireSilence(lease);', '')],
+    story: 'export-state takes a silent key for a fenced holder.',
+    edits: [edit('cli/commands/export-state/export-state.ts', 'if (!lease || (', 'if (lease || (')],
     catchers,
   },
 ];

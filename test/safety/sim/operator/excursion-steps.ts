@@ -46,8 +46,7 @@ const typeAttest = (excursion: Excursion): Promise<boolean> => {
 };
 
 const typeExportState = async (excursion: Excursion): Promise<void> => {
-  const { holder, lease, config, shared } = excursion;
-  const wasSigning = excursion.signsSteadily(holder);
+  const { lease, config, shared } = excursion;
   const isAccepted = await excursion.type('export-state', {
     run: async (context) => {
       const result = await exportState(context, config.id, { format: 'cometbft' });
@@ -55,8 +54,8 @@ const typeExportState = async (excursion: Excursion): Promise<void> => {
       return result;
     },
   });
-  if (isAccepted && wasSigning && excursion.signsSteadily(holder)) {
-    shared.checker.violate(`a sign state was exported while ${holder.name} signs`);
+  if (isAccepted && !(excursion.isRetired && isEnded(excursion.lease))) {
+    shared.checker.violate('a sign state was exported while a node could still sign');
   }
 };
 
