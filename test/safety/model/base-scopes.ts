@@ -14,6 +14,7 @@ import { wayBackModel, type WayBackScope } from './way-back.ts';
 import { inPlaceModel, type InPlaceBug } from './in-place.ts';
 import { keyChangeModel, type KeyChangeBug } from './key-change.ts';
 import { recordModel, type RecordBug } from './record.ts';
+import { restartModel, type RestartScope } from './restart.ts';
 
 /** The default bounds of each model, and the builders that scopes and controls share. */
 
@@ -109,6 +110,13 @@ export const inPlace = (name: string, about: string, broken: InPlaceBug | null):
   name,
   about,
   model: () => erase(inPlaceModel(name, broken)),
+  maxStates: defaultMaxStates,
+});
+
+export const restart = (name: string, about: string, scope: RestartScope): Scope => ({
+  name,
+  about,
+  model: () => erase(restartModel(name, scope)),
   maxStates: defaultMaxStates,
 });
 

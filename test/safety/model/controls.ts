@@ -38,6 +38,7 @@ import {
   keyChange,
   inPlace,
   record,
+  restart,
 } from './base-scopes.ts';
 
 /** Shows that the explorer can find the violations that the scopes rule out. */
@@ -174,6 +175,31 @@ export const controls: readonly Control[] = [
   inPlace('in-place-stale-disk', 'a restored disk continues its history', 'stale-disk'),
   inPlace('in-place-kept-record', 'the record of a term outlives its watermark', 'kept-record'),
   inPlace('in-place-any-record', 'the history of any earlier term is continued', 'any-record'),
+  restart('restart-as-new', 'a term that returns opens as if another node had signed last', {
+    client: 'daemon',
+    terms: 3,
+    bug: 'as-new',
+  }),
+  restart('restart-unmarked', 'the lease does not say that its watermark was kept', {
+    client: 'daemon',
+    terms: 3,
+    bug: 'unmarked',
+  }),
+  restart('restart-lost-record', 'a restored disk opens a term that returns', {
+    client: 'signer',
+    terms: 3,
+    bug: 'lost-record',
+  }),
+  restart('restart-any-tower', 'a node goes on from a tower that predates another holder', {
+    client: 'tower',
+    terms: 5,
+    bug: 'any-tower',
+  }),
+  restart('restart-old-functions', 'Reinstate estimates, and the holder relinquishes only then', {
+    client: 'daemon',
+    terms: 3,
+    hasOldFunctions: true,
+  }),
   record(
     'record-unchecked',
     'the record of a stale disk is not compared with the chain',

@@ -35,6 +35,7 @@ import {
   keyChange,
   inPlace,
   record,
+  restart,
   type Scope,
 } from './base-scopes.ts';
 
@@ -189,6 +190,18 @@ export const scopes: readonly Scope[] = [
     null,
   ),
   inPlace('in-place', 'a holder that continues its own history signs no duty twice', null),
+  restart('restart-daemon', 'a daemon that signs on is reinstated, and signs no duty twice', {
+    client: 'daemon',
+    terms: 7,
+  }),
+  restart('restart-signer', 'the same for a signer, whose disk may be restored', {
+    client: 'signer',
+    terms: 7,
+  }),
+  restart('restart-tower', 'the same for a client that goes on from its own tower', {
+    client: 'tower',
+    terms: 7,
+  }),
   record('record', 'a current record stays exact for any time, and a stale one is caught', null),
   wayBack('way-back', 'an approval covers one return to the previous holder, and no more', null),
   {
