@@ -18,6 +18,7 @@ import type { Client } from './clients/client.ts';
 import { findHiddenOption } from './clients/find-client.ts';
 import { toEthereumWatermark, type EthereumWatermark } from '../protocol/watermark.ts';
 import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
+import { covers } from '../../../core/safety/watermark.ts';
 
 /** How far the client may have been ahead of the current slot. */
 const slotsAhead = 2;
@@ -82,12 +83,17 @@ export class ResumeWatermark {
     this.#cleanStop.clear();
   }
 
-  /** A history that lacks a key, or ends long before the stop, has been deleted or replaced. */
+  /**
+   * A history that lacks a key, or ends before the last export or long before the stop, has been
+   * deleted or replaced.
+   */
   #isComplete(histories: Histories): boolean {
     const { publicKeys, slotsPerEpoch } = this.#options.config.chain;
     const { head } = this.#cleanStop;
     const last = getCoveringWatermark(publicKeys.map((key) => histories?.get(key) ?? noHistory));
-    return head !== null && last !== null && last.target >= Math.floor(head / slotsPerEpoch) - 1;
+    if (last === null) return false;
+    if (this.#exported !== null) return covers(last, this.#exported);
+    return head !== null && last.target >= Math.floor(head / slotsPerEpoch) - 1;
   }
 
   /**
@@ -100,8 +106,8 @@ export class ResumeWatermark {
     histories: Histories,
     signal: AbortSignal,
   ): Promise<EthereumWatermark> {
-    if (this.#exported !== null) return joinWatermarks(floor, this.#exported);
     if (this.#isComplete(histories)) return floor;
+    if (this.#exported !== null) return joinWatermarks(floor, this.#exported);
     const { beacon, slotsPerEpoch } = this.#options.config.chain;
     const { clock } = this.#options;
     const getNowMs = (): EpochMs => clock.awsEpochMs?.() ?? clock.epochMs();
