@@ -2820,7 +2820,8 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#*, vault#*, breaker#*, approval#*, table ] }
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#*, vault#*, breaker#*, approval#*, quarantine#*, table ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: LogVotes
                 Effect: Allow

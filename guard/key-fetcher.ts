@@ -1,6 +1,7 @@
 import { logFailure } from '../adapters/os/failure-log.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
+import { withoutRestartMark } from '../core/safety/restart.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { KeptKey } from './kept-key.ts';
 import type { GuardOptions } from './options.ts';
@@ -32,7 +33,8 @@ export class KeyFetcher {
     if (keptKey.term === term || !mayKeepKey(term) || clock.monotonicMs() < this.#dueMs) return;
     this.#dueMs = Infinity;
     try {
-      const key = await openKey(lease, AbortSignal.any([signal, clock.timeout(timeoutMs)]));
+      const bounded = AbortSignal.any([signal, clock.timeout(timeoutMs)]);
+      const key = await openKey(withoutRestartMark(lease), bounded);
       if (mayKeepKey(term)) keptKey.keep(term, key);
       key.fill(0);
     } catch (error) {

@@ -3,6 +3,7 @@ import type { Activation, Driver } from '../chains/interface/node/driver.ts';
 import { NotReadyError, type Distress } from '../core/guard/distress.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
+import { withoutRestartMark } from '../core/safety/restart.ts';
 import type { Gate } from './gate.ts';
 import type { KeptKey } from './kept-key.ts';
 import { checkOpening } from './open-checks.ts';
@@ -30,7 +31,7 @@ export class Opener {
   readonly #guard: OpeningGuard;
   #failure: OpenFailure | null = null;
   #hasFailedAfterStart = false;
-  /** The last term that this guard process declared, unless the client may have lost its record. */
+  /** The last term that this guard process began anew, unless the client may have lost its record. */
   #declaredTerm: Term | null = null;
 
   constructor(guard: OpeningGuard) {
@@ -58,19 +59,20 @@ export class Opener {
     const { reporter } = options;
     const isCold = driver.keyMode === 'cold';
     try {
-      const { declaration, startingWatermark } = await checkOpening(options, driver, {
+      const { declaration, startingWatermark, restart } = await checkOpening(options, driver, {
         term,
         lease,
       });
       const isReopening = reporter.lastReport?.armedTerm === term && this.#declaredTerm !== term;
-      if (!isReopening) this.#declaredTerm = term;
+      const isResumed = isReopening || restart !== null;
+      if (!isResumed) this.#declaredTerm = term;
       const keptKey = guard.keptKey.copy(term);
-      const key = keptKey ?? (await options.openKey(lease, signal));
+      const key = keptKey ?? (await options.openKey(withoutRestartMark(lease), signal));
       try {
         options.persistTerm?.(term);
         const stated = lease.sealed?.handover;
         const handover = stated === undefined ? null : Buffer.from(stated, 'base64');
-        driver.prepare(startingWatermark, term, handover);
+        driver.prepare(startingWatermark, term, handover, restart?.since);
         // The table must have this guard's declaration for the term before the first signature. A
         // key is kept only after that.
         if (keptKey === null) await guard.report({ ...declaration, signing: false });
@@ -80,16 +82,7 @@ export class Opener {
         }
         // A guard that is the signer has the key anyway, whatever its node does.
         if (reporter.isUnarmed && options.unit) guard.keptKey.keep(term, key);
-        await this.#activate(
-          {
-            key,
-            floor: startingWatermark,
-            term,
-            isResumed: isReopening,
-            handover,
-          },
-          signal,
-        );
+        await this.#activate({ key, floor: startingWatermark, term, isResumed, handover }, signal);
       } finally {
         key.fill(0);
       }

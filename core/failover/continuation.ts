@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { tryParseJson } from '../parse.ts';
 import type { Lease } from '../safety/lease.ts';
+import { readRestartMark } from '../safety/restart.ts';
 import { continuation, type Continuation } from '../safety/term-keys.ts';
 
 /** How the lease states that a term continues the holder's previous one. */
@@ -19,5 +20,7 @@ export const parseReasonToSpare = (handover: Buffer): string | undefined =>
 export const parseContinuation = (handover: Buffer): Continuation | undefined =>
   tryParseJson(continuation, handover.toString())?.continues;
 
+/** The holder goes on from its own record. */
 export const isContinued = ({ sealed }: Lease): boolean =>
+  readRestartMark(sealed) !== null ||
   parseContinuation(Buffer.from(sealed?.handover ?? '', 'base64')) !== undefined;

@@ -4,7 +4,7 @@
  * `oldest` stays at or below the previous release's `newest`, so consecutive releases always
  * overlap.
  */
-const protocols = { oldest: 1, newest: 6 } as const;
+const protocols = { oldest: 1, newest: 7 } as const;
 /** From this protocol on, a guard takes its chain id and its keys from the table. */
 const followingProtocol = 5;
 
@@ -54,6 +54,9 @@ export const checksSessionKeys = (build: string): boolean => getNewestProtocol(b
 
 /** An earlier guard rejects a continuation that asks for this, and then skips two epochs. */
 export const canSpareClient = (build: string): boolean => getNewestProtocol(build) >= 6;
+
+/** An earlier guard opens a term that returns to it as a new one (core/safety/restart.ts). */
+export const knowsRestarts = (build: string): boolean => getNewestProtocol(build) >= 7;
 
 export const followsIdentity = (build: string): boolean =>
   getNewestProtocol(build) >= followingProtocol;

@@ -6,10 +6,12 @@ import { BatonError } from '../../core/errors.ts';
 import { encodeContinuation } from '../../core/failover/continuation.ts';
 import { isInPlace, type Plan } from '../../core/failover/plan.ts';
 import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
+import { knowsRestarts } from '../../core/guard/builds.ts';
 import { listDifferentIdentity } from '../../core/guard/settings-digest.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite, type Lease, type Sealed } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
+import { decideRestart, markRestart, type Restart } from '../../core/safety/restart.ts';
 import { findContinuedTerm, keyFields } from '../../core/safety/term-keys.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
@@ -88,16 +90,31 @@ const waitForRelinquish = async (
   }
 };
 
-/** After a planned term in place, a signer with a history for each key loses no duty. */
+/** @returns null if the holder has stopped, or if its guard does not know the rule. */
+const readRestart = async (
+  deps: Pick<Deps, 'records'>,
+  { lease, plan, report }: { lease: Lease; plan: Plan | undefined; report: NodeReport | undefined },
+  signal: AbortSignal,
+): Promise<Restart | null> => {
+  // A lowering is for a halted chain, and the guard itself keeps it above its own votes.
+  if (!report || !knowsRestarts(report.build) || plan?.lower) return null;
+  const quarantine = await deps.records.readQuarantine(lease.validator, lease.holder, signal);
+  const isResumed = plan?.resumes?.keepsTerm === false;
+  return decideRestart({ lease, report, replacedTerm: quarantine?.term ?? 0, isResumed });
+};
+
+/**
+ * A planned term in place raises the watermark to the holder's last duty. A signer with a history for
+ * each key may go on below it, and so loses no duty.
+ */
 const stateContinuation = (
   { config, vault }: NodeRelease,
-  lease: Lease,
-  plan: Plan | undefined,
+  { lease, plan, isRaised }: { lease: Lease; plan: Plan | undefined; isRaised: boolean },
   failedTrial: string | undefined,
 ): Pick<Sealed, 'handover'> => {
   const keepsHistories = hasKeySet(config) && getChain(config).guardSigns(config.chain);
   const from = findContinuedTerm(lease);
-  if (!plan || !isInPlace(plan) || !keepsHistories || from === null) {
+  if (!isRaised || !plan || !isInPlace(plan) || !keepsHistories || from === null) {
     return failedTrial ? { handover: encodeContinuation(undefined, failedTrial) } : {};
   }
   return { handover: encodeContinuation({ from, imported: vault.watermark }, failedTrial) };
@@ -166,7 +183,9 @@ export const reinstate: Task<
   await logVotes(deps, { lease, reports }, signal);
 
   const wasHealthy = plan?.kind === 'switchover';
-  const [head, failedTrial] = await Promise.all([
+  const report = reports.find((found) => found?.node === node.id);
+  const [restart, head, failedTrial] = await Promise.all([
+    readRestart(deps, { lease, plan, report }, signal),
     deps.chains.getHead(config, signal),
     findReasonToSpare(deps, { config, lease, reports }, signal),
     input.ifAlive === true && requireLivingHolder(deps, { config, lease, wasHealthy }, signal),
@@ -176,19 +195,15 @@ export const reinstate: Task<
     { config, lease, plan, approvalId: input.approvalId },
     signal,
   );
-  const choice = await requireStartingWatermark(
-    deps,
-    { config, lease, head, keepsHolder: true, lowered: lower?.to },
-    signal,
-  );
+  const request = { config, lease, head, keepsHolder: true, lowered: lower?.to };
+  const choice = restart?.since ? null : await requireStartingWatermark(deps, request, signal);
 
   // A reinstatement takes a term and releases a key, so the breaker applies.
   await requireClosedBreaker(deps, {}, signal);
-  const report = reports.find((found) => found?.node === node.id);
   const release = { config, vault, node, report, term: nextTerm(input.term) };
   const sealed = {
     ...(await sealForNode(deps, release, signal)),
-    ...stateContinuation(release, lease, plan, failedTrial),
+    ...stateContinuation(release, { lease, plan, isRaised: choice !== null }, failedTrial),
   };
   const sealedWithHandover = lower
     ? withLowering(sealed, lease, lower)
@@ -197,8 +212,8 @@ export const reinstate: Task<
   const next = await deps.lease.mustWrite(
     reinstateWrite(input, {
       holder: lease.holder,
-      sealed: sealedWithHandover,
-      watermark: choice.watermark,
+      sealed: restart ? markRestart(sealedWithHandover, restart) : sealedWithHandover,
+      ...(choice && { watermark: choice.watermark }),
       attempt,
     }),
     signal,
@@ -207,7 +222,8 @@ export const reinstate: Task<
   const note = failedTrial
     ? ` Any added key waits until you restart the holder's client, because ${failedTrial}.`
     : '';
-  return { ...output, sentence: `${output.sentence}${explainEstimate(choice)}${note}` };
+  const estimate = choice ? explainEstimate(choice) : '';
+  return { ...output, sentence: `${output.sentence}${estimate}${note}` };
 };
 
 export const handler = createStepHandler({ name: 'Reinstate', ...contract }, reinstate, {

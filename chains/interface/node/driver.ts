@@ -32,9 +32,10 @@ export interface Activation {
   /** For drivers that keep their own record of the term. */
   readonly term?: Term;
   /**
-   * An earlier guard process declared this term, or the daemon has ended in it. So this node may
-   * already have signed in it, and a power cut or a crash may have erased the daemon's record of
-   * that. The driver must start above anything that it could have signed.
+   * This node may already have signed above `floor`: an earlier guard process declared this term, the
+   * daemon has ended in it, or the term has returned to a node that signed on. A power cut or a crash
+   * may have erased the daemon's record of that. The driver must start above anything that it could
+   * have signed.
    */
   readonly isResumed?: boolean;
   /** Data from the previous holder. Untrusted: the driver uses only what it can verify. */
@@ -110,8 +111,12 @@ export interface Driver extends Partial<ClientTraits> {
    * holder, or else null. It grants no right to sign.
    */
   expectKey?(version: number | null): void;
-  /** Persists the starting watermark before the term is declared. */
-  prepare(floor: Watermark, term?: Term, handover?: Buffer | null): void;
+  /**
+   * Persists the starting watermark before the term is declared.
+   * @param since no other signer has had the key since that term began, so this node's record of
+   * that term or a later one still holds.
+   */
+  prepare(floor: Watermark, term?: Term, handover?: Buffer | null, since?: Term | null): void;
   /** Enables signing. A demotion follows any failure but a NotReadyError. */
   activate(activation: Activation, signal: AbortSignal): Promise<void>;
   /** Takes effect synchronously: from now on, this process releases no signature. */

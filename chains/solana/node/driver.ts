@@ -104,11 +104,12 @@ export class SolanaDriver extends HotDriver<SolanaNode, IdentityReply> {
     this.#finalVotes = new FinalVotes(options.paths.stateDir);
   }
 
-  override prepare(_floor: Watermark, term?: Term): void {
+  override prepare(_floor: Watermark, term?: Term, _handover?: unknown, since?: Term | null): void {
     super.prepare();
-    if (term !== undefined && this.#record.load()?.term !== term) {
-      this.#record.save({ term, exact: false });
-    }
+    const record = this.#record.load();
+    if (term === undefined || record?.term === term) return;
+    const keepsVotes = record?.exact === true && record.term >= (since ?? term);
+    this.#record.save({ term, exact: keepsVotes });
   }
 
   /**

@@ -157,6 +157,7 @@ export const keyRelease = {
         'vault#*',
         'breaker#*',
         'approval#*',
+        'quarantine#*',
         'table',
       ]),
       logVotes,
