@@ -353,12 +353,19 @@ run_guard() ( # ARGUMENT...
 )
 run_hand() { run_guard --hand "$@"; } # ARGUMENT...
 
-# Releases before 0.5.0 cannot open every term (guard/install/rollback.ts).
-opens_every_term() { ! grep -Eqs '^version=0\.[1-4]\.' "$1/VERSION"; } # FOLDER
+# Releases before 0.7.0 cannot open every term, and those before 0.5.0 even fewer (guard/install/rollback.ts).
+is_at_most() { grep -Eqs "^version=0\.[1-$2]\." "$1/VERSION"; } # FOLDER MINOR
+goes_back_to() { is_at_most "$1" "$2" && ! is_at_most "$home/current" "$2"; } # FOLDER MINOR
 # Returns 4 if that release could not sign in place of the current one, and 1 if that is unknown.
 check_release() { # FOLDER CONFIG
-  if [ "$keeps_key" = yes ] || opens_every_term "$1" || ! opens_every_term "$home/current"; then return 0; fi
-  run_guard --check-rollback "$2"
+  if [ "$keeps_key" = yes ]; then
+    return 0
+  elif goes_back_to "$1" 4; then
+    run_guard --check-rollback "$2"
+  elif goes_back_to "$1" 6; then
+    # Only a known obstacle refuses it, because a rollback may be the remedy for a guard without AWS.
+    run_guard --check-rollback "$2" --follows-identity || [ $? != 4 ] || return 4
+  fi
 }
 require_opens_term() { # FOLDER CONFIG
   if check_release "$1" "$2" >&2; then return 0; else status=$?; fi

@@ -60,6 +60,7 @@ const main = async (): Promise<void> => {
     discover: { type: 'string' },
     'check-unit': { type: 'string' },
     'check-rollback': { type: 'string' },
+    'follows-identity': { type: 'boolean' },
     'stop-unit': { type: 'string' },
     'stop-companions': { type: 'string' },
     'hash-settings': { type: 'boolean' },
@@ -95,7 +96,8 @@ const main = async (): Promise<void> => {
     return;
   }
   if (values['check-rollback'] !== undefined) {
-    process.exit(await runRollbackCheck(config, values['check-rollback']));
+    const older = { file: values['check-rollback'], follows: values['follows-identity'] === true };
+    process.exit(await runRollbackCheck(config, older));
   }
   if (values.hand !== undefined) {
     // A lost SSH connection closes the output, and must not leave a hand-over halfway.

@@ -9,9 +9,11 @@ import { createRecords } from '../../adapters/aws/stores/records.ts';
 import { joinBatches } from '../../adapters/aws/stores/vault-batches.ts';
 import type { Vault } from '../../adapters/aws/stores/vault.ts';
 import { hashKeySet } from '../../chains/ethereum/keys/key-set.ts';
+import { BatonError } from '../../core/errors.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { NotReadyError } from '../../core/guard/distress.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
+import { markRestart } from '../../core/safety/restart.ts';
 import { parseLeaseBox } from '../../core/safety/term-keys.ts';
 import { sealForNode } from '../../functions/queries/seal-for-node.ts';
 import { callKms, createKms } from '../../test/safety/sim/cloud/kms.ts';
@@ -71,8 +73,8 @@ const setUp = (publicKeys = [first], settings = {}) => {
     stateDir,
     install,
     connection,
-    checkRollback: async () =>
-      (await findRollbackProblem(loadGuardConfig(file), file, () => connection))?.code,
+    checkRollback: async (follows = false) =>
+      (await findRollbackProblem(loadGuardConfig(file), { file, follows }, () => connection))?.code,
     /** All that a guard before 0.5.0 does. */
     openAsOldGuard: (sealed: Sealed) => openKeys(node.principal).open({ sealed, validator: v }),
     readChain: () => loadGuardConfig(file).chain,
@@ -200,7 +202,7 @@ test('a damaged record of the identity keeps the guard from starting', () => {
   expect(readChain).toThrow(expect.objectContaining({ code: 'GuardRefused' }));
 });
 
-describe('a rollback to a guard that does not follow', () => {
+describe('a rollback to an older guard', () => {
   const storeLease = ({ connection }: ReturnType<typeof setUp>, changes: Partial<Lease>) =>
     putItem(connection, itemKeys.lease(v), makeLease(changes), null);
 
@@ -218,6 +220,26 @@ describe('a rollback to a guard that does not follow', () => {
     await storeLease(node, { sealed: { ...sealed, node: birch }, holder: birch, candidate: birch });
     expect(await node.checkRollback()).toBe(opens ? undefined : 'MayHaveBatches');
   });
+
+  test.each([false, true])(
+    'is refused in a term that has returned: follows %s',
+    async (follows) => {
+      const node = setUp();
+      const released = await node.release(await node.seal([first]), 1);
+      const sealed = markRestart(released.sealed, { since: t(1) });
+      await expect(node.openAsOldGuard(sealed)).rejects.toThrow(BatonError);
+      await storeLease(node, { sealed });
+      expect(await node.checkRollback(follows)).toBe('TermUnopenable');
+      await storeLease(node, {
+        sealed: { ...sealed, node: birch },
+        holder: birch,
+        candidate: birch,
+      });
+      expect(await node.checkRollback(follows)).toBeUndefined();
+      await storeLease(node, { sealed: released.sealed });
+      expect(await node.checkRollback(follows)).toBeUndefined();
+    },
+  );
 
   test('is refused for an active-active member until it is removed', async () => {
     const node = setUp([first, second]);

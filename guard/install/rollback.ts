@@ -3,10 +3,11 @@ import type { Table } from '../../adapters/aws/stores/items.ts';
 import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
 import { MemberStore } from '../../adapters/aws/stores/members.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { logFailure } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import { getNodeCode } from '../../chains/registries/nodes.ts';
 import { endClaim, type Sealed } from '../../core/safety/lease.ts';
+import { readRestartMark } from '../../core/safety/restart.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
 import { hashPrefix, identity, isSameIdentity } from '../../core/safety/term-keys.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -15,9 +16,17 @@ import { parseGuardConfig, type GuardConfig } from '../config/config.ts';
 import { readHighestTerm } from '../state/term-file.ts';
 
 /**
- * Whether a guard before 0.5.0 could take this one's place. It reads its identity only from its
- * file, and opens only a box that is in the lease itself.
+ * Whether an older guard could take this one's place. Before 0.7.0 it cannot open a term that has
+ * returned as a restart. Before 0.5.0 it also reads its identity only from its file, and opens only a
+ * box that is in the lease itself.
  */
+
+export interface OlderGuard {
+  /** The configuration that it would run with. */
+  readonly file: string;
+  /** It is of 0.5.0 or later. */
+  readonly follows: boolean;
+}
 
 export interface RollbackProblem {
   readonly code: 'FileOutdated' | 'TermUnopenable' | 'MoveUnderWay' | 'MayHaveBatches';
@@ -81,15 +90,30 @@ const checkTerm = async (config: GuardConfig, table: Table): Promise<RollbackPro
   };
 };
 
-/**
- * @param file the configuration that the older guard would run with.
- * @throws if the answer depends on a table that cannot be read.
- */
-export const findRollbackProblem = async (
-  config: GuardConfig,
-  file: string,
+const checkRestart = async (
+  { validator, node }: GuardConfig,
   getTable: () => Table,
 ): Promise<RollbackProblem | null> => {
+  const lease = await new LeaseStore(getTable()).read(validator, systemClock.timeout(readMs));
+  if (lease?.holder !== node || readRestartMark(lease.sealed) === null) return null;
+  return {
+    code: 'TermUnopenable',
+    cause: `it cannot open term ${lease.term}, which returned to this node while it was cut off`,
+    fix: `Begin a new term with baton switchover ${validator} --in-place. Then run this again.`,
+  };
+};
+
+/** @throws if the answer depends on a table that cannot be read. */
+export const findRollbackProblem = async (
+  config: GuardConfig,
+  { file, follows }: OlderGuard,
+  getTable: () => Table,
+): Promise<RollbackProblem | null> => {
+  // Such a term is rare, and the older guard signs nothing in it, so an outage refuses no rollback.
+  const restart = await checkRestart(config, getTable).catch(
+    logAndReturn('Checking how the term began', null),
+  );
+  if (restart || follows) return restart;
   const outdated = await checkFile(config, file);
   if (outdated) return outdated;
   // A single key always fits into the lease.
@@ -109,10 +133,10 @@ const print = (line: string): void => {
 };
 
 /** @returns the exit code for install.sh: 4 if it must refuse. */
-export const runRollbackCheck = async (config: GuardConfig, file: string): Promise<number> => {
+export const runRollbackCheck = async (config: GuardConfig, older: OlderGuard): Promise<number> => {
   const getTable = (): Table =>
     connectToAws(config, { region: requireRegion(config), log: print }).table;
-  const problem = await findRollbackProblem(config, file, getTable);
+  const problem = await findRollbackProblem(config, older, getTable);
   if (problem === null) return 0;
   const { code, cause, fix } = problem;
   if (code === 'MayHaveBatches') {

@@ -196,6 +196,8 @@ describe('going back to an older release', () => {
     ['0.4.0', 'unknown', 'active', '--force', 0],
     ['0.4.0', 'unknown', 'failed', '', 0],
     ['0.5.0', 'unknown', 'active', '', 0],
+    ['0.6.0', 'closed', 'active', '', 4],
+    ['0.7.0', 'closed', 'active', '', 0],
     ['0.10.0', 'unknown', 'active', '', 0],
   ] as const)('%s, term %s, guard %s %s: exit code %i', (...row) => {
     const [version, verdict, state, flags, exitCode] = row;
