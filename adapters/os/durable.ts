@@ -89,22 +89,28 @@ export const replaceDurably = (replacement: Replacement, disk: DurableDisk = dur
   else replace();
 };
 
-const syncInBackground = async (path: string, content?: Content): Promise<void> => {
-  const fd = openSync(path, content ? 'w' : 'r', 0o600);
-  try {
-    if (content) writeWhole(durableDisk, fd, content);
-    await promisify(fsync)(fd);
-  } finally {
-    closeSync(fd);
-  }
-};
+/** Resolves once another thread has synced the file. */
+export type BackgroundSync = (fd: number) => Promise<void>;
 
-/** Like `replaceDurably` without a tag or a reserve, but no vote waits while another thread syncs. */
+export const syncInBackground: BackgroundSync = promisify(fsync);
+
+/** Like `replaceDurably` without a tag or a reserve, but no vote waits for its syncs. */
 export const replaceInBackground = async (
   replacement: Omit<Replacement, 'tag' | 'recycler'>,
+  disk: DurableDisk,
+  sync: BackgroundSync,
 ): Promise<void> => {
   const { file, temporary } = replacement;
-  await syncInBackground(temporary, replacement);
-  renameSync(temporary, file);
-  await syncInBackground(dirname(file));
+  const syncPath = async (path: string, content?: Content): Promise<void> => {
+    const fd = disk.openSync(path, content ? 'w' : 'r', 0o600);
+    try {
+      if (content) writeWhole(disk, fd, content);
+      await sync(fd);
+    } finally {
+      disk.closeSync(fd);
+    }
+  };
+  await syncPath(temporary, replacement);
+  disk.renameSync(temporary, file);
+  await syncPath(dirname(file));
 };

@@ -16,6 +16,8 @@ import { fillReserve } from '../../adapters/os/disk-reserve.ts';
 import {
   replaceDurably,
   replaceInBackground,
+  syncInBackground,
+  type BackgroundSync,
   type Replacement,
 } from '../../adapters/os/durable.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
@@ -72,7 +74,7 @@ export class WriterFile implements WriterStore {
   readonly statedEnded: string | null;
   readonly #stateDir: string;
   readonly #disk: Disk;
-  readonly #syncsInBackground: boolean;
+  readonly #sync: BackgroundSync | undefined;
   #records: WriterRecords;
 
   constructor(options: {
@@ -80,12 +82,14 @@ export class WriterFile implements WriterStore {
     place: string | null;
     boot?: Boot | null;
     disk?: Disk;
+    /** For `disk`. Without it, every write to that disk blocks. */
+    sync?: BackgroundSync | undefined;
   }) {
     this.place = options.place;
     this.boot = options.boot ?? null;
     this.#stateDir = options.stateDir;
     this.#disk = options.disk ?? realDisk;
-    this.#syncsInBackground = options.disk === undefined;
+    this.#sync = options.disk ? options.sync : syncInBackground;
     this.#disk.mkdirSync(options.stateDir, { recursive: true, mode: 0o700 });
     // A record that falls behind the reports would make this disk look like an old copy.
     fillReserve(options.stateDir, this.#disk);
@@ -150,9 +154,10 @@ export class WriterFile implements WriterStore {
   async save(progress: WriterProgress): Promise<void> {
     const last = { ...progress, place: this.place ?? '' };
     this.#records = { ...this.#records, last };
-    if (this.#syncsInBackground) {
+    if (this.#sync) {
       try {
-        return await replaceInBackground(this.#toReplacement('writer.json', last));
+        const replacement = this.#toReplacement('writer.json', last);
+        return await replaceInBackground(replacement, this.#disk, this.#sync);
       } catch {
         // The blocking write can use the reserve of a full disk, and logs its own failure.
       }

@@ -57,6 +57,8 @@ export interface Switches {
   readonly lateDutyChance?: number;
   /** Overrides how far the functions' wall clocks may be off. */
   readonly maxSkewMs?: number | undefined;
+  /** How long a guard's sync in the background may take. Without it, the guard syncs at once. */
+  readonly maxSyncMs?: number | undefined;
 }
 export const defaultSwitches: Switches = {
   drift: 0.05,

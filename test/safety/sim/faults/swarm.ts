@@ -1,5 +1,6 @@
 import { familyKinds } from './faults.ts';
 import type { Scenario } from '../world.ts';
+import { drawMaxSyncMs } from '../node/slow-sync.ts';
 import { Prng } from '../prng.ts';
 import { scenarios } from '../scenarios.ts';
 import type { ApproverKind } from '../setup.ts';
@@ -7,7 +8,7 @@ import type { PlannedOutage, RunOptions } from '../simulate.ts';
 
 /**
  * Swarm testing: the seed determines the scenario, the policy, the approvers, the chance of each
- * kind of fault, an outage of a service, and a failure after the recovery.
+ * kind of fault, an outage of a service, a failure after the recovery, and the speed of the disks.
  */
 
 const answerers: readonly ApproverKind[] = [
@@ -85,5 +86,6 @@ export const swarmOptions = (seed: number): RunOptions => {
     watched: random.chance(0.25),
     ...(random.chance(0.25) && { outage: drawOutage(random) }),
     unidentified: random.chance(0.5),
+    switches: { maxSyncMs: drawMaxSyncMs(random) },
   };
 };

@@ -55,6 +55,7 @@ import type { Scheduler } from '../scheduler.ts';
 import { respondAtUpgrade, type NodeAtUpgrade } from './node-at-upgrade.ts';
 import { withSession, type CredentialSource } from '../cloud/sts.ts';
 import type { SimDisk } from './disk.ts';
+import { createSlowSync } from './slow-sync.ts';
 import { IdentityFollower } from '../../../../guard/aws/identity-follower.ts';
 import { withFollowedIdentity } from '../../../../guard/config/identity-file.ts';
 
@@ -86,6 +87,7 @@ export interface MachineOptions {
   readonly publishesFacts?: boolean;
   readonly rate: number;
   readonly aheadMs: number;
+  readonly maxSyncMs?: number | undefined;
   readonly scheduler: Scheduler;
   readonly random: Prng;
   readonly wire: Wire;
@@ -348,7 +350,8 @@ export class GuardRun {
         stateDir: dirname(watermarkFile),
         place,
         boot: identity === null ? null : { machine: identity, id: place },
-        disk: this.#machine.disk.asDisk(),
+        disk,
+        sync: createSlowSync({ ...this.#machine.options, disk, clock }),
       }),
       deleteTermRecord: () => {
         if (driverDir !== null) new TermRecordFile(driverDir).remove();

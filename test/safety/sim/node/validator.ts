@@ -124,6 +124,7 @@ export class SimValidator {
       keyId,
       rate,
       aheadMs,
+      maxSyncMs: switches.maxSyncMs,
       scheduler,
       random,
       wire,
