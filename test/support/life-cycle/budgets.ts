@@ -72,6 +72,34 @@ const { pollMs, probeMs, powerOffAfterMs } = timing.parse({});
 /** Baton pages at the second survey. */
 const pageMs = 120_000;
 
+/**
+ * A term that returns to a holder that has signed on. Its guard takes the key from the client and
+ * gives it back, as in a restart. No watermark may add to that.
+ */
+export const getReturnBudgetMs = (pace: Pace): number => {
+  const { chain, dutyMs, stopMs, startMs } = pace;
+  const getClientMs = (): number => {
+    switch (chain.kind) {
+      case 'cometbft':
+      case 'solana':
+        return deriveNeeds(pace).moveMs;
+      case 'ethereum':
+        return chain.mode === 'signer' ? 0 : 2 * (stopMs + startMs);
+      // The margin of a restart is 30 blocks, and the guard confirms each role twice.
+      case 'near':
+        return 34 * dutyMs;
+      // The node must end to forget its keys, and start again. Finality must pass the margin of ten
+      // blocks above a head that the guard reads first.
+      case 'polkadot':
+        return stopMs + startMs + 15 * dutyMs;
+      // A daemon rests for a few duties.
+      default:
+        return stopMs + startMs + 4 * dutyMs;
+    }
+  };
+  return getClientMs() + pollMs + dutyMs;
+};
+
 type BudgetedStep = StepName | OwnStepName;
 
 export const getBudgetMs = (step: BudgetedStep, arrangement: Arrangement, pace: Pace): number => {

@@ -1,4 +1,10 @@
-import { edit, full, quick, type Bug } from '../bug.ts';
+import { edit, full, quick, sim, type Bug } from '../bug.ts';
+
+const returnsAsNew = edit(
+  'core/safety/restart.ts',
+  'if (declared === undefined || declared === lease.term) return null;',
+  'if (declared === undefined || declared <= lease.term) return null;',
+);
 
 /** The watermark: how it is computed, stored, imported and lowered. */
 export const watermarkBugs: readonly Bug[] = [
@@ -49,6 +55,24 @@ export const watermarkBugs: readonly Bug[] = [
       ),
     ],
     catchers: [quick('watermark')],
+  },
+  {
+    name: 'returned-term-opens-as-new',
+    story: 'A holder that has signed on opens its next term as if another node had signed last.',
+    edits: [returnsAsNew],
+    catchers: [full('restart-daemon')],
+  },
+  {
+    name: 'returned-term-skips-the-rest',
+    story: 'The same, so that the guard starts a daemon at once, with an outdated watermark.',
+    edits: [returnsAsNew],
+    catchers: [sim('--driver', 'systemd', '--seeds', '40')],
+  },
+  {
+    name: 'returned-term-discards-the-tower',
+    story: 'A Solana holder that has signed on archives its own tower, and does not wait.',
+    edits: [returnsAsNew],
+    catchers: [sim('--driver', 'solana', '--seeds', '20')],
   },
   {
     name: 'known-vote-is-lowered-away',

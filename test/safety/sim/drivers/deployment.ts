@@ -2,6 +2,7 @@ import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { createChains, type Chains } from '../../../../chains/queries/index.ts';
 import { registry } from '../../../../chains/registries/chains.ts';
+import { failover } from '../../../../cli/operations/move/failover.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import {
   isQuarantined,
@@ -15,6 +16,7 @@ import type { Caller } from '../cloud/network.ts';
 import type { CreateDriver } from '../node/guard-run.ts';
 import { epochAtStartMs } from '../node/proc.ts';
 import type { MachineSystemd } from '../operator/systemd.ts';
+import { robin } from '../operators.ts';
 import { getScenario } from '../scenarios.ts';
 import type { ApproverKind } from '../setup.ts';
 import { World } from '../world.ts';
@@ -284,6 +286,17 @@ export class Deployment {
     const waitMs = (model.hasDistinctKeys && network.setKeys?.(standby.name)) || 0;
     const repeats = model.hasDistinctKeys ? maxRepeats : 0;
     this.after(isEarly ? 0 : waitMs, () => this.moveTo(standby, 'switchover', repeats));
+  }
+
+  requestTermInPlace(): void {
+    const { world } = this;
+    const options = { kind: 'switchover', inPlace: true, reason: 'By hand.', wait: false } as const;
+    failover(world.operators.createContext(robin), world.config.id, options).catch((error: Error) =>
+      world.log(`The term in place is refused: ${error.name}.`),
+    );
+    const callsApprover = this.approvers.length === 0;
+    if (callsApprover) this.approvers.push('honest');
+    this.after(approveAfterMs, () => callsApprover && this.approvers.pop());
   }
 
   /** With distinct keys, the refusal of the failover tells the operator to set the standby's keys. */

@@ -106,6 +106,24 @@ export const lastingFaults: readonly ClientEvent[] = [
   },
 ];
 
+export const movesByHand: readonly ClientEvent[] = [
+  {
+    id: 'operator-switchover',
+    title: 'baton switchover',
+    needsApprover: true,
+    begin: (_, deployment) => {
+      deployment.world.startByOperator('switchover', 0);
+      deployment.after(0);
+    },
+  },
+  {
+    id: 'operator-in-place',
+    title: 'baton switchover --in-place',
+    needsApprover: true,
+    begin: (_, deployment) => deployment.requestTermInPlace(),
+  },
+];
+
 export const quickCommands: readonly ClientEvent[] = [
   {
     id: 'operator-kill',
@@ -150,6 +168,7 @@ export const faults: readonly ClientEvent[] = [
   isolation,
   ...awsFaults,
   ...lastingFaults,
+  ...movesByHand,
   ...quickCommands,
   machineLoss,
 ];

@@ -1,11 +1,19 @@
 import type { Arrangement } from '../../../support/life-cycle/rows.ts';
 import { providerKinds } from '../../../support/power/providers.ts';
+import { drawMaxSyncMs } from '../node/slow-sync.ts';
 import { Prng } from '../prng.ts';
 import type { Switches } from '../world.ts';
 import type { AttesterKind } from './attesters.ts';
 import type { Pace } from './client-process.ts';
 import { firstStart, guardEnds, listEvents, type ClientEvent } from './events.ts';
-import { awsFaults, isolation, lastingFaults, machineLoss, quickCommands } from './faults.ts';
+import {
+  awsFaults,
+  isolation,
+  lastingFaults,
+  machineLoss,
+  movesByHand,
+  quickCommands,
+} from './faults.ts';
 import type { HostingKind } from './hosting.ts';
 import type { DriverModel } from './network.ts';
 import { listKeyEvents } from './key-events.ts';
@@ -121,7 +129,20 @@ const addGuardEnd = (random: Prng, steps: readonly Step[]): readonly Step[] => {
   return steps.toSpliced(outage + 1 + random.int(2), 0, step);
 };
 
-/** Up to five events and faults, which may overlap, with a client of any speed. */
+/**
+ * An operator moves the key while its holder is cut off, so that the term may return to a holder that
+ * signs on. Every other event waits until all is well before it begins a move.
+ */
+const addMoveByHand = (random: Prng, steps: readonly Step[], setup: Setup): readonly Step[] => {
+  if (setup === 'unanswered' || !random.chance(0.3)) return steps;
+  const cut: Step = { event: isolation, target: 'holder', afterMs: null };
+  const afterMs = random.between(0, random.pick([5_000, 150_000]));
+  const move: Step = { event: random.pick(movesByHand), target: 'holder', afterMs };
+  const outage = steps.findIndex(({ event }) => event === isolation);
+  return outage < 0 ? [...steps, cut, move] : steps.toSpliced(outage + 1, 0, move);
+};
+
+/** Up to seven events and faults, which may overlap, with a client of any speed. */
 export const drawPlan = (model: DriverModel, seed: number): Plan => {
   const random = new Prng(seed + getPlanStream(model) * 2 ** 32);
   const pace = drawPace(random, model);
@@ -142,5 +163,7 @@ export const drawPlan = (model: DriverModel, seed: number): Plan => {
     { weight: 1, attester: 'absent' },
   ] as const);
   const policy = random.chance(0.25) ? 'stop' : 'hold';
-  return { model, seed, setup, policy, hosting, attester, pace, steps: addGuardEnd(random, steps) };
+  const all = addMoveByHand(random, addGuardEnd(random, steps), setup);
+  const switches = { maxSyncMs: drawMaxSyncMs(random) };
+  return { model, seed, setup, policy, hosting, attester, pace, steps: all, switches };
 };

@@ -20,6 +20,8 @@ export const fakedClient = { client: 'agave', version: '4.4.0' } as const;
 const epochSlots = 432_000;
 const landingSlots = 2;
 const delinquentSlots = 128;
+/** A vote stays in the tower until this many follow it. */
+const towerDepth = 32;
 const genesisHash = '5eykt4UsFv8P8NJdTREpY1vzqKqZKvdpKuc147dw2N9d';
 const otherValidators = [2, 3].map((fill) => pairFromSeed(Buffer.alloc(32, fill)).address);
 
@@ -55,6 +57,8 @@ export class FakeSolanaNode {
   lastVote: number | null = null;
   /** With a tower, agave's replay thread adopts a new identity only after its vote on the next block. */
   #replayIdentity = '';
+  /** The last vote in the tower that it has loaded or written. */
+  #savedVote = 0;
   #endpoint: Endpoint | null = null;
   #admin: AdminSocket | null = null;
   url = '';
@@ -119,6 +123,7 @@ export class FakeSolanaNode {
   #adoptIdentity(): void {
     this.#replayIdentity = this.identity.address;
     const saved = readVotes(this.ledger, this.#replayIdentity, this.#cluster.consensus);
+    this.#savedVote = (saved && readLastVote(saved)) ?? 0;
     // Without a tower, one is rebuilt from the votes on chain.
     this.lastVote =
       saved === null
@@ -157,7 +162,8 @@ export class FakeSolanaNode {
       (consensus === 'tower' ? buildTower : buildVoteHistory)(identity, slot),
     );
     renameSync(`${file}.new`, file);
-    this.#cluster.take({ slot, node: this.name });
+    this.#cluster.take({ slot, node: this.name }, this.#savedVote);
+    this.#savedVote = slot;
   }
 
   answer(method: string, params: unknown): unknown {
@@ -190,6 +196,7 @@ export class SolanaCluster {
   lamports = 5_000_000_000;
   /** Leader slots of the staked identity, from the beginning of the epoch. */
   leaderSlots: number[] = [];
+  #forgottenOwn = 0;
   #ending = new AbortController();
   #running: Promise<void> | null = null;
 
@@ -226,7 +233,10 @@ export class SolanaCluster {
     }
   }
 
-  take(vote: SolanaVote): void {
+  /** @param savedVote the last vote in the voter's tower. */
+  take(vote: SolanaVote, savedVote = Infinity): void {
+    const own = this.votes.findLast(({ node }) => node === vote.node);
+    if (own && own.slot > savedVote && vote.slot <= own.slot + towerDepth) this.#forgottenOwn += 1;
     this.votes.push(vote);
   }
 
@@ -235,10 +245,13 @@ export class SolanaCluster {
     return countRepeats(this.votes.map(({ slot }) => slot));
   }
 
-  /** Votes below another node's earlier vote, which a tower would have prevented. */
+  /**
+   * Votes that a complete tower might have prevented: those below another node's earlier vote, and
+   * those that closely follow a vote of the same node that its tower lacks.
+   */
   get forgotten(): number {
     let highest: SolanaVote | null = null;
-    let count = 0;
+    let count = this.#forgottenOwn;
     for (const vote of this.votes) {
       if (highest !== null && vote.slot <= highest.slot && vote.node !== highest.node) count += 1;
       if (highest === null || vote.slot > highest.slot) highest = vote;
