@@ -36,6 +36,7 @@ import { Keymanager, type DeleteResult } from './keymanager.ts';
 import { KeyImport, keysElsewhereError } from './key-import.ts';
 import { toEthereumWatermark } from '../protocol/watermark.ts';
 import { ResumeWatermark } from './resume-watermark.ts';
+import { findClockDistress } from './slot-clock.ts';
 import { loadBls } from '../keys/bls.ts';
 import { parseSealedKeys } from './signer/sealed-keys.ts';
 
@@ -171,7 +172,9 @@ export class KeymanagerDriver implements Driver {
   }
 
   async #import({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
-    const { config } = this.#options;
+    const { config, clock } = this.#options;
+    const clockDistress = findClockDistress(clock);
+    if (clockDistress) throw new NotReadyError(clockDistress.code, clockDistress.message);
     const keys = parseSealedKeys(key, config.chain.publicKeys, await loadBls());
     try {
       this.#requireNoForeignKey(await this.#startWithoutKeys(signal));
@@ -400,6 +403,11 @@ export class KeymanagerDriver implements Driver {
     const { synced, height, isReachable } = await checkBeaconHealth(config.chain.beacon, signal);
     if (synced && height !== null) this.#resume.onHead(height);
     if (this.#isVerifying) return { synced, height, distress: verifyingStop };
+    const clockDistress = findClockDistress(this.#options.clock);
+    // The guard cannot refuse a duty of this client, so it takes the keys away.
+    if (clockDistress && this.#open) {
+      return { synced, height, distress: clockDistress, stalled: true };
+    }
     const { progress, proposerError } = this.#keyImport;
     if (this.#open && !isHolder && progress) return { synced, height, distress: progress };
     let listError: string | null = null;
@@ -430,6 +438,7 @@ export class KeymanagerDriver implements Driver {
         };
       }
     }
+    if (clockDistress) return { synced, height, distress: clockDistress };
     if (this.#wipe && elapsedMs(this.#wipe.atMs, this.#options.clock.monotonicMs()) < wipeShownMs) {
       return {
         synced,

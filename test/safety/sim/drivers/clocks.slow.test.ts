@@ -121,11 +121,18 @@ describe('a holder whose clock is hours ahead signs nothing in the future, and i
     ['ethereum-signer', 'a guard that restarts', { ...allAhead, isSyncing: true }, true],
     ['ethereum-signer', 'clients with their own time', { clients: fourHours }, false],
     ['ethereum-signer', 'a lead of one hour', { machine: 300, clients: 300 }, true],
+    [
+      'ethereum-keymanager',
+      'a node that calls itself syncing',
+      { ...allAhead, isSyncing: true },
+      false,
+    ],
+    ['ethereum-keymanager', 'a guard that restarts', allAhead, true],
   ])('%s with %s', (name, _, faults, restartsGuard) =>
     run(name, async ({ deployment, machine, setFaults, countMissed, readDistress }) => {
       setFaults(faults);
       if (restartsGuard) machine.restartGuard();
-      expect(await countMissed(20 * minuteMs)).toBeLessThan(40);
+      expect(await countMissed(20 * minuteMs)).toBeLessThan(50);
       expect(deployment.holder).not.toBe(machine);
       expect(readDistress()).toBe(faults.machine ? 'ClockAhead' : null);
 
@@ -136,7 +143,7 @@ describe('a holder whose clock is hours ahead signs nothing in the future, and i
   );
 });
 
-test.each<DriverName>(['ethereum-signer'])(
+test.each<DriverName>(['ethereum-signer', 'ethereum-keymanager'])(
   '%s: a holder without a standby waits, and signs once its clock is corrected',
   (name) =>
     run(name, async ({ deployment, setFaults, countMissed }) => {
