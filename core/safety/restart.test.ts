@@ -50,6 +50,7 @@ const marked = (since: number | null): Partial<Lease> => ({
 test.each<[string, ReturnType<typeof toReport> | undefined, Partial<Lease>, object | null]>([
   ['a marked term', toReport(11), marked(11), { since: 11 }],
   ['the same after a late relinquish', toReport(11, 12), marked(11), { since: 11 }],
+  ['the same on a restored disk', toReport(11, 11), marked(11), { since: 11 }],
   ['a mark without a term', toReport(1, 2), marked(null), { since: null }],
   ['a mark that is later than its last signature', toReport(10), marked(11), null],
   ['a term that it has declared', toReport(13), marked(11), null],
@@ -57,7 +58,8 @@ test.each<[string, ReturnType<typeof toReport> | undefined, Partial<Lease>, obje
   ['its first term, without a report', undefined, marked(11), null],
   ['a reinstatement by an earlier release', toReport(11, 10), { sealed }, { since: 11 }],
   ['the same after further terms', toReport(10), { sealed }, { since: null }],
-  ['the same on a restored disk', toReport(11, 11), { sealed }, { since: 11 }],
+  ['the same after it has given up its term', toReport(11, 11), { sealed }, null],
+  ['a term that is too early for that', toReport(12), { sealed }, null],
   ['the same after its relinquish', toReport(11, 12), { sealed }, null],
   ['a move back', toReport(11), { sealed, evidence }, null],
 ])('a guard decides for %s', (_, report, fields, expected) => {

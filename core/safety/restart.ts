@@ -78,7 +78,9 @@ export const findRestart = (lease: Lease, report: TermReport | undefined): Resta
   const marked = readRestartMark(lease.sealed);
   if (marked) return declared >= (marked.since ?? 0) ? marked : null;
   // Earlier releases mark nothing. Only a reinstatement leaves the lease without a proof.
-  if (lease.evidence || (report?.relinquished?.term ?? 0) > declared) return null;
-  // TakeTerm and Reinstate each raise the term, which leaves none for another node.
-  return { since: lease.term === declared + 2 ? declared : null };
+  if (lease.evidence || (report?.relinquished?.term ?? 0) >= declared) return null;
+  // TakeTerm and Reinstate each raise the term, so only a later term leaves room for another node.
+  const firstReinstated = declared + 2;
+  if (lease.term < firstReinstated) return null;
+  return { since: lease.term === firstReinstated ? declared : null };
 };

@@ -6,7 +6,7 @@ import type { Prng } from '../prng.ts';
 /** A guard syncs the records of its reports in another thread, and goes on meanwhile. */
 
 export const drawMaxSyncMs = (random: Prng): number | undefined =>
-  random.pick([undefined, undefined, 20, 300, 1_500]);
+  random.chance(0.6) ? random.pick([20, 300, 1_500]) : undefined;
 
 interface SlowSyncOptions {
   readonly disk: Disk;
