@@ -1102,6 +1102,15 @@ Resources:
                   ForAllValues:StringLike:
                     dynamodb:LeadingKeys: [ config#*, lease#*, node#*, watch#*, history#*, approval#*, approvals#*, looks#*#heads, batch#* ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadVaultLabel
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ vault#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, box, batches, publicKey ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+                  StringEqualsIfExists: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
               - Sid: StoreApproval
                 Effect: Allow
                 Action: dynamodb:PutItem
@@ -1275,6 +1284,15 @@ Resources:
                       - history#*
                       - table
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadVaultLabel
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ vault#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, box, batches, publicKey ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+                  StringEqualsIfExists: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
               - Sid: LogVotes
                 Effect: Allow
                 Action: dynamodb:PutItem

@@ -61,6 +61,8 @@ export const approvalRecord = z.strictObject({
   neighbours: z.array(validatorId).optional(),
   /** Set if `sentence` includes the return to the holder, in case the candidate fails. */
   wayBack: z.literal(true).optional(),
+  /** For each validator whose keys may change: the id of the sealed key that `sentence` describes. */
+  shownKeys: z.record(z.string(), z.string()).optional(),
   /** The id of the request for which an answer to this one counts. Its decisions are copied here. */
   joins: z.string().length(32).optional(),
   /**
@@ -84,6 +86,7 @@ export const displayRecord = approvalRecord.omit({
   token: true,
   neighbours: true,
   wayBack: true,
+  shownKeys: true,
   joins: true,
 });
 export type DisplayRecord = z.infer<typeof displayRecord>;

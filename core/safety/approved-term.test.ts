@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { amber, birch, fencing, t } from '../../test/support/core.ts';
-import { findWayBack, mayUseFewVantages } from './approved-term.ts';
+import { findApprovedKeys, findWayBack, mayUseFewVantages } from './approved-term.ts';
 import type { Lease } from './lease.ts';
 
 const fencedMs = 1_000_000;
@@ -24,6 +24,18 @@ test.each<[string, object, string | undefined, boolean]>([
   ['of another term', { approved: { ...approved, term: t(9) } }, undefined, false],
   ['of another execution', { approved: { ...approved, claim: 'other' } }, undefined, false],
   ['of another configuration', { configHash: 'other' }, undefined, false],
+  [
+    'of other keys',
+    { approved: { ...approved, settings: 'same' }, configHash: 'other', settingsHash: 'same' },
+    amber,
+    true,
+  ],
+  [
+    'of other settings',
+    { approved: { ...approved, settings: 'old' }, configHash: 'other', settingsHash: 'new' },
+    undefined,
+    false,
+  ],
   ['without a way back', { approved: { ...approved, wayBack: false } }, undefined, true],
   [
     'that needs the usual vantages',
@@ -47,4 +59,20 @@ test.each([
   ['Watch with a clock that has jumped back', byWatch, -60_000, undefined],
 ])('the way back for %s', (_, request, afterMs, wayBack) => {
   expect(findWayBack(facts, request, fencedMs + afterMs)).toBe(wayBack);
+});
+
+const keys = { boxes: ['hash'] };
+
+test.each<[string, object | undefined, object | null | undefined]>([
+  ['this term', { keys }, keys],
+  ['an interrupted term', { keys, term: t(4) }, keys],
+  ['a term that was released', { keys, term: t(3) }, undefined],
+  ['no record', undefined, undefined],
+  ['an unknown holder', { keys: null, config: 'other' }, null],
+  ['an earlier release', {}, null],
+  ['an earlier release, after a change', { config: 'other' }, undefined],
+])('the approved keys of %s', (_, change, expected) => {
+  const moving = fencing({ term: t(5), releasedTerm: t(3) });
+  const record = change && { ...approved, term: t(5), ...change };
+  expect(findApprovedKeys({ ...facts, lease: moving, approved: record })).toEqual(expected);
 });

@@ -49,7 +49,7 @@ export const summarizeBatch = (batch: Batch): string => {
   return `One approval for a list of ${pluralize(batch.moves.length, 'move')}, ${purposes[batch.kind]}.`;
 };
 
-const maxDetailLength = 300;
+export const maxDetailLength = 300;
 
 const describeCause = (batch: Batch): string => {
   const machines = formatMachines(batch, batch.machines);

@@ -33,6 +33,11 @@ const describeGroup = (verb: string, group: KeyGroup): string[] =>
 export const describeKeyChange = ({ leaving, joining }: KeyChange): string =>
   [...describeGroup('stops', leaving), ...describeGroup('starts', joining)].join(' ');
 
+/** For a key that the configuration does not name. */
+export const keyReplaced = 'The sealed key has been replaced.';
+
+export const changeWaits = 'The stored change of keys waits for a request of its own.';
+
 /** A denial stops one move, and leaves the stored configuration as it is. */
 export const adviseUndo = (validator: string): string =>
   `After a denial, the next move would make this change of keys. To cancel it, apply the right validators.yaml, or run baton undo ${validator}.`;

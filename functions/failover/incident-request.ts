@@ -51,7 +51,7 @@ export const readPowerOffNotice = async (
 /** Shows what the announced request shows. Only that one can allow a power cut. */
 const joinRequest = (record: ApprovalRecord, lead: ApprovalRecord): ApprovalRecord => {
   const { neighbours: _, ...own } = record;
-  const { batch, sentence, approvers, quorum } = lead;
+  const { batch, sentence, shownKeys, approvers, quorum } = lead;
   const decisions = lead.state === 'pending' ? lead.decisions : [];
   return {
     ...own,
@@ -59,6 +59,7 @@ const joinRequest = (record: ApprovalRecord, lead: ApprovalRecord): ApprovalReco
     joins: lead.id,
     batch,
     sentence,
+    shownKeys,
     approvers,
     quorum,
     decisions,

@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hashWithoutKeys } from '../../core/config/key-fields.ts';
 import { BatonError } from '../../core/errors.ts';
 import { explainNotReady, moveKinds } from '../../core/failover/readiness/standby.ts';
 import { requireNoOwnKey } from '../../core/failover/readiness/own-key.ts';
@@ -8,6 +9,8 @@ import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { formatDuty } from '../../core/safety/watermark.ts';
+import { changeWaits } from '../../core/view/key-change.ts';
+import { readKeysToRelease } from '../queries/approved-keys.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { requireNoPendingOrder } from '../queries/power-orders.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
@@ -49,8 +52,8 @@ const requireProof = (lease: Lease, config: ValidatorConfig): Evidence => {
 };
 
 /**
- * Seals the key for the candidate and this term, then publishes the key and the new holder in one
- * write. Requires the phase FENCED.
+ * Seals the approved keys for the candidate and this term, then publishes them and the new holder in
+ * one write. Requires the phase FENCED.
  */
 export const releaseKey: Task<typeof contract, Need> = async (input, deps, signal) => {
   const lease = await requireOwnedLease(deps, input, signal);
@@ -61,12 +64,12 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
       sentence: `${lease.holder} already has the key for term ${lease.term}.`,
     };
   }
-  const [{ config, hash: configHash }, vault, report, quarantined] = await Promise.all([
+  const [stored, report, quarantined] = await Promise.all([
     requireConfig(deps, input.validator, signal),
-    deps.records.readVault(input.validator, signal),
     deps.records.readReport(input.validator, input.candidate, signal),
     findQuarantined(deps, input.validator, [input.candidate], signal),
   ]);
+  const { config, vault, isChangePending } = await readKeysToRelease(deps, stored, lease, signal);
 
   const retryCommand = `baton failover ${input.validator}`;
   const evidence = requireProof(lease, config);
@@ -104,7 +107,12 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
 
   const approved =
     head === null ? await deps.records.readApprovedTerm(config.id, signal) : undefined;
-  const mayUseFew = mayUseFewVantages({ approved, lease, configHash });
+  const mayUseFew = mayUseFewVantages({
+    approved,
+    lease,
+    configHash: stored.hash,
+    settingsHash: hashWithoutKeys(config),
+  });
   const choice = await requireStartingWatermark(
     deps,
     { config, lease, head, candidate: report, mayUseFew },
@@ -143,7 +151,7 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   return {
     holder: next.holder,
     watermark,
-    sentence: `Released the key to ${candidate.name} (${next.holder}) for term ${next.term}; it signs nothing at or below ${formatDuty(watermark)}.${explainEstimate(choice)}`,
+    sentence: `Released the key to ${candidate.name} (${next.holder}) for term ${next.term}; it signs nothing at or below ${formatDuty(watermark)}.${explainEstimate(choice)}${isChangePending ? ` ${changeWaits}` : ''}`,
   };
 };
 

@@ -153,12 +153,13 @@ const buildRecord = async (
     );
   }
   const isPlanned = input.purpose === 'approval' && plan.kind === 'switchover' && !listed;
-  const [missed, keys] = await Promise.all([
+  const [missed, keyRisk] = await Promise.all([
     isPlanned ? readMissedDuties(deps, config, signal) : null,
     input.purpose === 'approval'
       ? describeKeyRisk(deps, { config, plan, batch: listed?.batch }, signal)
-      : '',
+      : undefined,
   ]);
+  const keys = keyRisk?.text ?? '';
   const wayBack =
     input.purpose === 'approval' && !listed && (await offersWayBack(deps, plan, signal));
   const powerOff =
@@ -188,6 +189,7 @@ const buildRecord = async (
     quorum,
     ...(listed && { batch: listed.fields.batch }),
     ...(wayBack && { wayBack }),
+    ...(keyRisk && { shownKeys: keyRisk.shownKeys }),
     state: 'pending',
     decisions: [],
     createdAtMs: nowMs,

@@ -3,6 +3,8 @@ import { parseRequestText } from '../../core/compat/stored-request.ts';
 import { buildMoveStart } from '../../core/failover/requests/batch.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { digestSettings } from '../../core/guard/settings-digest.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import { makeBatch, proposeMove } from '../../test/support/batch.ts';
 import {
   amber,
@@ -19,6 +21,7 @@ import { FakeWorld } from '../../test/support/deps.ts';
 import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { assess as contract } from './contract.ts';
+import { describeKeyRisk } from './request-keys.ts';
 import { requestApproval } from './request-approval.ts';
 
 const toKey = (digit: number): string => `0x${String(digit).repeat(96)}`;
@@ -88,5 +91,52 @@ describe.each(['failover', 'switchover', 'drain'] as const)('the request for a %
 
   test('says nothing if the holder has the stored keys', async () => {
     expect(await readRisk([4, 1], [1])).toBeUndefined();
+  });
+});
+
+describe('an approval covers only the changes that its request names', () => {
+  const signal = new AbortController().signal;
+  const cause = { kind: 'operator', by: robin, reason: 'New disk' } as const;
+
+  test('a list has room for a few', async () => {
+    const world = new FakeWorld();
+    world.config = configWith([1, 4]);
+    await nameInTerm(world, [1, 2]);
+    const base = world.deps();
+    const { records } = world;
+    const [stored, label] = [await records.readConfig(v), await records.vaults.readLabel(v)];
+    const held = await records.readLastTermKeys({ validator: v, node: amber }, 1);
+    const configs = Array.from({ length: 10 }, (_, index) => ({
+      ...world.config,
+      id: validatorId.parse(`pool-${index}`),
+    }));
+    const fleet = {
+      ...base,
+      lease: { ...base.lease, read: async () => world.lease },
+      records: {
+        ...records,
+        readConfig: async (id: string) => ({
+          ...stored,
+          config: configs.find((one) => one.id === id),
+        }),
+        readLastTermKeys: async () => held,
+        vaults: { readLabel: async () => label },
+      },
+    } as unknown as typeof base;
+    const batch = makeBatch({ moves: configs.map((config) => proposeMove(config)), nowMs: 0 });
+    const request = { config: world.config, plan: { cause } as Plan, batch };
+    const { text, shownKeys } = await describeKeyRisk(fleet, request, signal);
+    expect(Object.keys(shownKeys)).toEqual(text.match(/pool-\d/g));
+    expect(Object.keys(shownKeys).length).toBeLessThan(configs.length);
+  });
+
+  test('the request to lower the watermark names them too', async () => {
+    const world = new FakeWorld();
+    world.config = configWith([1, 4]);
+    await nameInTerm(world, [1]);
+    const plan = { cause, lower: {} } as Plan;
+    const request = { config: world.config, plan, batch: undefined };
+    const { text, shownKeys } = await describeKeyRisk(world.deps(), request, signal);
+    expect([text.match(/0x\d/g), Object.keys(shownKeys)]).toEqual([['0x4'], [v]]);
   });
 });

@@ -325,7 +325,8 @@ test.each([
     await world.records.writeApprovedTerm(validator, { ...approved, wayBack });
     const taking = call(world, takeTerm, { plan, planHash: hashJson(plan), approvalId: null });
     expect(await taking.catch((error: unknown) => error)).toMatchObject(result);
-    expect(await world.records.readApprovedTerm(validator)).toMatchObject({ term });
+    // The way back has no way back of its own.
+    expect(await world.records.readApprovedTerm(validator)).toMatchObject({ wayBack: false });
   },
 );
 

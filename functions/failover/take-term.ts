@@ -31,6 +31,7 @@ import { recordFault } from './record-fault.ts';
 import { reservePlace } from './reserve-place.ts';
 import {
   finishesApprovedMove,
+  forgetEndedKeys,
   recordApprovedTerm,
   requireApproval,
   takesWayBack,
@@ -158,7 +159,7 @@ export const takeTerm: Task<
   const attempt = attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`);
   const isApproved =
     finishesApprovedMove(plan, lease, attempt) ||
-    (await takesWayBack(deps, { plan, lease }, signal));
+    (await takesWayBack(deps, { config, plan, lease }, signal));
   // A list or a way back may end between the write and a retry of this task. The retry can write nothing new, and
   // must not abandon the term.
   const isRepeated =
@@ -194,12 +195,13 @@ export const takeTerm: Task<
   if (hasWaited && plan.kind === 'failover') await requireNotHeld(deps, plan, signal);
 
   const write = buildWrite({ plan, config, lease }, reports, attempt);
+  await forgetEndedKeys(deps, lease, signal);
   await reservePlace(deps, { config, plan, lease }, signal);
   const [{ validator, term, claim, holder, candidate }] = await Promise.all([
     deps.lease.mustWrite(write, signal),
     recordFault(deps, { config, plan, lease, reports }, signal),
   ]);
-  await recordApprovedTerm(deps, { config, plan, term, approval: record }, signal);
+  await recordApprovedTerm(deps, { config, plan, lease, term, record, approval }, signal);
 
   const nextSteps = replaceIdsWithNames(
     { config },

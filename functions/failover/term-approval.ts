@@ -1,5 +1,8 @@
+import type { VaultLabel } from '../../adapters/aws/stores/vault.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { getChain } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hashWithoutKeys } from '../../core/config/key-fields.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasOverride, type Plan } from '../../core/failover/plan.ts';
 import {
@@ -7,13 +10,22 @@ import {
   type ApprovalRecord,
   type DisplayRecord,
 } from '../../core/safety/approval.ts';
-import { findWayBack } from '../../core/safety/approved-term.ts';
+import { findWayBack, type KeyRef } from '../../core/safety/approved-term.ts';
 import { checkBatchApproval } from '../../core/safety/batch-approval.ts';
 import type { AttemptId, Term } from '../../core/safety/ids.ts';
-import type { Lease } from '../../core/safety/lease.ts';
+import { endClaim, type Lease } from '../../core/safety/lease.ts';
 import { isAlreadyApproved } from '../../core/safety/resumption.ts';
+import { keyFields } from '../../core/safety/term-keys.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Deps } from '../middleware/deps.ts';
+import {
+  getKeyId,
+  hasSameKeys,
+  matchesConfig,
+  readApprovedKeys,
+  readHolderKeys,
+  toKeyRef,
+} from '../queries/approved-keys.ts';
 import { refuseUnlisted, requireListed } from './batch-approval.ts';
 
 /** TakeTerm's check that a plan is approved, from the stored records alone. */
@@ -43,12 +55,12 @@ export const finishesApprovedMove = (
 
 export const takesWayBack = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  { plan, lease }: { readonly plan: Plan; readonly lease: Lease | undefined },
+  { config, plan, lease }: { config: ValidatorConfig; plan: Plan; lease: Lease | undefined },
   signal: AbortSignal,
 ): Promise<boolean> => {
   if (plan.undoes === undefined || lease?.term !== plan.term) return false;
   const approved = await records.readApprovedTerm(plan.validator, signal);
-  const facts = { approved, lease, configHash: plan.config };
+  const facts = { approved, lease, configHash: plan.config, settingsHash: hashWithoutKeys(config) };
   return findWayBack(facts, plan, clock.epochMs()) === plan.candidate;
 };
 
@@ -60,28 +72,98 @@ const coversWayBack = (plan: Plan, approval: ApprovalRecord | undefined): boolea
 /** The holder is stopping meanwhile, and a missing record only costs another approval. */
 const recordTimeoutMs = durationMs(1_500);
 
-/** Call it only after `requireApproval`, and once the term is taken. */
-export const recordApprovedTerm = async (
-  { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  {
-    config,
-    plan,
-    term,
-    approval,
-  }: { config: ValidatorConfig; plan: Plan; term: Term; approval: ApprovalRecord | undefined },
+interface TakenTerm {
+  readonly config: ValidatorConfig;
+  readonly plan: Plan;
+  /** As it was before the term was taken. */
+  readonly lease: Lease;
+  readonly term: Term;
+  /** The execution's own request. */
+  readonly record: ApprovalRecord | undefined;
+  /** What `requireApproval` has returned. */
+  readonly approval: DisplayRecord | undefined;
+}
+
+type RecordDeps = Pick<Deps, 'records' | 'approvals' | 'clock'>;
+
+/** Whether the move may change the holder's keys for those in the vault. */
+const coversVault = async (
+  { approvals }: RecordDeps,
+  { config, plan, record, approval }: TakenTerm,
+  label: VaultLabel,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  if (plan.undoes !== undefined || !matchesConfig(config, label)) return false;
+  if (!plan.approval.required) return true;
+  const request = record ?? (approval && (await approvals.read(approval.id, signal)));
+  // A request from before 0.7.0 has shown only the keys that the configuration names.
+  if (!request?.shownKeys) return getChain(config).getPublicKey(config.chain) !== null;
+  return request.shownKeys[config.id] === getKeyId(config, label);
+};
+
+/**
+ * The vault is read after the term was taken. From then on no command gives a key away, so a key
+ * that is in the vault now, or that the holder had, stays safe to release.
+ */
+const chooseKeys = async (
+  deps: RecordDeps,
+  taken: TakenTerm,
+  signal: AbortSignal,
+): Promise<KeyRef | null> => {
+  const { config, plan, lease } = taken;
+  const [label, held] = await Promise.all([
+    deps.records.vaults.readLabel(config.id, signal),
+    readHolderKeys(deps, lease, signal),
+  ]);
+  if (!label) return null;
+  const boxes = { box: label.box, further: label.batches?.further ?? [] };
+  if (held && hasSameKeys(config, held, label)) return toKeyRef({ ...boxes, keys: held.keys });
+  const isCovered = held
+    ? await coversVault(deps, taken, label, signal)
+    : matchesConfig(config, label);
+  if (isCovered) {
+    return toKeyRef({ ...boxes, keys: keyFields.parse(config.chain) });
+  }
+  return readApprovedKeys(deps, { lease, configHash: plan.config }, signal);
+};
+
+/**
+ * The keys of an ended lease's last holder may have been exported, so no release may fall back on
+ * them. Call it before the term is taken.
+ */
+export const forgetEndedKeys = async (
+  { records }: Pick<Deps, 'records'>,
+  { validator, term, claim }: Lease,
   signal: AbortSignal,
 ): Promise<void> => {
-  if (!plan.approval.required) return;
+  if (claim !== endClaim) return;
+  const coversNothing = { config: '', wayBack: false, probationMs: 0, fewVantages: false };
+  await records.writeApprovedTerm(validator, { ...coversNothing, term, claim, keys: null }, signal);
+};
+
+/** Call it only after `requireApproval`, and once the term is taken. */
+export const recordApprovedTerm = async (
+  deps: RecordDeps,
+  taken: TakenTerm,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { config, plan, term } = taken;
+  const { required } = plan.approval;
+  // The record of the interrupted move still names the keys.
+  if (plan.resumes && !required) return;
+  const withTimeout = (): AbortSignal =>
+    AbortSignal.any([signal, deps.clock.timeout(recordTimeoutMs)]);
   const record = {
     term,
     claim: plan.execution,
     config: plan.config,
-    wayBack: coversWayBack(plan, approval),
+    settings: hashWithoutKeys(config),
+    wayBack: required && coversWayBack(plan, taken.record),
     probationMs: plan.kind === 'switchover' ? config.timing.verifyDeadlineMs : 0,
-    fewVantages: hasOverride(plan, 'vantages'),
+    fewVantages: required && hasOverride(plan, 'vantages'),
   };
-  await records
-    .writeApprovedTerm(config.id, record, AbortSignal.any([signal, clock.timeout(recordTimeoutMs)]))
+  await chooseKeys(deps, taken, withTimeout())
+    .then((keys) => deps.records.writeApprovedTerm(config.id, { ...record, keys }, withTimeout()))
     .catch(logAndReturn('Recording what the approval covers', undefined));
 };
 

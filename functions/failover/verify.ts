@@ -1,6 +1,7 @@
 import type { SignatureSearch } from '../../chains/interface/probe.ts';
 import { getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { withKeys } from '../../core/config/key-fields.ts';
 import { getNodeName } from '../../core/config/node-names.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
 import { blocksAttestations } from '../../core/failover/assess/check-source.ts';
@@ -9,6 +10,7 @@ import { endWithPeriod } from '../../core/format.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, formatDuty } from '../../core/safety/watermark.ts';
+import { readHolderKeys } from '../queries/approved-keys.ts';
 import { readLoweringInput, readValidReport } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { verify as contract } from './contract.ts';
@@ -122,8 +124,10 @@ export const verify: Task<
 > = async (input, deps, signal) => {
   const { clock } = deps;
   const startedMs = clock.monotonicMs();
-  const { config } = await requireConfig(deps, input.validator, signal);
+  const stored = await requireConfig(deps, input.validator, signal);
   const lease = await requireOwnedLease(deps, input, signal);
+  // The stored keys may have changed since the move was approved.
+  const config = withKeys(stored.config, (await readHolderKeys(deps, lease, signal))?.keys ?? {});
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   const { baseline } = input;
   const remembered =

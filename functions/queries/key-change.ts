@@ -2,9 +2,11 @@ import { hashJson } from '../../core/canonical.ts';
 import { hasKeySet, listNamedKeys } from '../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { listDifferentIdentity } from '../../core/guard/settings-digest.ts';
-import { keyFields, type KeyFields } from '../../core/safety/term-keys.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { keyFields, type KeyFields, type TermKeys } from '../../core/safety/term-keys.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { KeyChange, KeyGroup } from '../../core/view/key-change.ts';
+import { readHolderKeys } from './approved-keys.ts';
 import type { Sources } from './sources.ts';
 
 /** Which keys come and go. This is for operators to read, and decides nothing. */
@@ -33,21 +35,23 @@ export const readKeyChange = async (
   return { leaving: toGroup(leaving), joining: toGroup(joining) };
 };
 
-/** What the validator's next term changes, on whichever node it begins. */
+/**
+ * How the stored keys differ from the holder's.
+ * @param known what the caller has read already.
+ */
 export const readPendingKeyChange = async (
   sources: Pick<Sources, 'chains' | 'clock' | 'records' | 'lease'>,
   config: ValidatorConfig,
+  known?: { readonly lease: Lease; readonly held: Pick<TermKeys, 'keys'> | undefined },
   signal?: AbortSignal,
 ): Promise<KeyChange | null> => {
   const { records } = sources;
   if (listNamedKeys(config.chain).length === 0) return null;
-  const lease = await sources.lease.read(config.id, signal);
+  const lease = known?.lease ?? (await sources.lease.read(config.id, signal));
   if (!lease) return null;
-  const { holder, sealed } = lease;
-  const recipient = { validator: config.id, node: holder };
-  const named =
-    sealed && (await records.readTermKeys(recipient, { term: sealed.term, sealed }, signal));
-  if (named) return readKeyChange(sources, config, named.keys);
+  const { holder } = lease;
+  const held = known ? known.held : await readHolderKeys(sources, lease, signal);
+  if (held && listNamedKeys(held.keys).length > 0) return readKeyChange(sources, config, held.keys);
   // A term from before 0.5.0 names no keys, but its holder reports their digest.
   const build = (await records.readReport(config.id, holder, signal))?.build ?? '';
   const isReported = ({ chain }: ValidatorConfig): boolean =>

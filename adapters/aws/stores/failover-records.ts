@@ -63,7 +63,7 @@ export const failoverRecords = (table: Table) => ({
     return readParsed(table, itemKeys.approvedTerm(validator), approvedTerm, signal);
   },
 
-  /** A late write of an earlier term only costs another approval. */
+  /** A late write of an earlier term only costs another approval, for a way back or other keys. */
   async writeApprovedTerm(
     validator: ValidatorId,
     record: ApprovedTerm,

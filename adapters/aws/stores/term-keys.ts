@@ -46,6 +46,15 @@ export const termKeyRecords = (table: Table) => ({
     await putItem(table, itemKeys.identity(validator, node), value, null);
   },
 
+  /** The item that this term has used. It may be that of an earlier or a later term. */
+  readLastTermKeys(
+    { validator, node }: Recipient,
+    term: number,
+    signal?: AbortSignal,
+  ): Promise<TermKeys | undefined> {
+    return readParsed(table, itemKeys.termKeys(validator, node, term), termKeys, signal);
+  },
+
   /** Undefined unless the stored keys are those of this release. */
   async readTermKeys(
     { validator, node }: Recipient,

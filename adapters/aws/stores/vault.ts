@@ -4,9 +4,11 @@ import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { watermark } from '../../../core/safety/watermark.ts';
 import {
   absent,
+  fromItem,
   itemKeys,
   putIf,
   putItem,
+  readItem,
   readParsed,
   type Condition,
   type Table,
@@ -60,6 +62,16 @@ export const vault = keyItem.extend({
 });
 export type Vault = z.infer<typeof vault>;
 
+/** Tells one sealed key from another, for a role that cannot release it. */
+const vaultLabel = keyItem.pick({ box: true, batches: true, publicKey: true });
+export type VaultLabel = z.infer<typeof vaultLabel>;
+
+type KeyNames = Pick<Vault, 'publicKey' | 'voter'>;
+
+/** False for unparsed keys, which nothing tells apart. */
+export const isSameKey = (a: KeyNames, b: KeyNames | undefined): boolean =>
+  a.publicKey !== undefined && a.publicKey === b?.publicKey && a.voter === b.voter;
+
 /** The top-level box comes first. */
 export const listBoxes = (record: Vault): { box: string; dataKey: string }[] =>
   [record, ...(record.batches?.further ?? [])].map(({ box, dataKey }) => ({ box, dataKey }));
@@ -112,6 +124,14 @@ export class Vaults {
     if (item === undefined) return undefined;
     const { revision: _, ...key } = item;
     return key;
+  }
+
+  async readLabel(validator: ValidatorId, signal?: AbortSignal): Promise<VaultLabel | undefined> {
+    const pk = itemKeys.vault(validator);
+    const item = await readItem(this.#table, pk, signal, {
+      only: ['pk', ...Object.keys(vaultLabel.shape)],
+    });
+    return item && fromItem(item, vaultLabel, pk);
   }
 
   /** The same key, with the details that admission checks. */

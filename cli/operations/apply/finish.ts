@@ -1,13 +1,19 @@
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { hasKeySet } from '../../../core/admission/keys.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { keyTrialMs } from '../../../core/guard/key-trial.ts';
 import { nextVersion } from '../../../core/guard/member.ts';
 import { listDifferentIdentity } from '../../../core/guard/settings-digest.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
-import { isMidMove } from '../../../core/safety/resumption.ts';
 import { formatNext } from '../../../core/format.ts';
-import { adviseUndo, describeKeyChange } from '../../../core/view/key-change.ts';
+import {
+  adviseUndo,
+  changeWaits,
+  describeKeyChange,
+  keyReplaced,
+} from '../../../core/view/key-change.ts';
+import { readKeysToRelease } from '../../../functions/queries/approved-keys.ts';
 import { readPendingKeyChange } from '../../../functions/queries/key-change.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
@@ -24,9 +30,18 @@ const memberRestartMs = 120_000;
 const applyAgain = 'baton apply validators.yaml';
 const nothingLeft: Renewal = { lines: [], hasFailed: false };
 
-const publish = async (context: Context, { config, identity, nodes }: Rollout): Promise<void> => {
+/** @param options.defersKeys a move's candidate must not restart for keys that it will not get. */
+const publish = async (
+  { records }: Context,
+  { config, identity, nodes }: Rollout,
+  { defersKeys }: { readonly defersKeys: boolean },
+): Promise<void> => {
   for (const { node } of nodes.filter(({ isUnpublished }) => isUnpublished)) {
-    await context.records.writeIdentity({ validator: config.id, node: node.id }, identity);
+    const recipient = { validator: config.id, node: node.id };
+    const published = defersKeys
+      ? { ...(await records.readIdentity(recipient)), chainId: identity.chainId }
+      : identity;
+    await records.writeIdentity(recipient, published);
   }
 };
 
@@ -92,6 +107,22 @@ const leaveToOperator = ({ id, custody }: ValidatorConfig, condition: string): R
   hasFailed: false,
 });
 
+/** Whether a move is under way that gives other keys than the stored ones. */
+const isBehindMove = async (context: Context, { config, nodes }: Rollout): Promise<boolean> => {
+  const lease = nodes.some(({ isMoving }) => isMoving) && (await context.lease.read(config.id));
+  const stored = { config, hash: hashJson(config) };
+  return Boolean(lease && (await readKeysToRelease(context, stored, lease)).isChangePending);
+};
+
+/** A move may wait a long time for its proof, so the command does not wait for its end. */
+const deferKeys = ({ config, nodes }: Rollout): string[] => [
+  `! ${config.id} is being moved, and that move gives the keys that were approved for it. ${changeWaits} Once the move has ended${hasKeySet(config) ? '' : ' and the chain expects the new key'}, run the next command.`,
+  // `apply` notices only the keys that guards report.
+  formatNext(
+    nodes.some(({ isUnpublished }) => isUnpublished) ? applyAgain : formatRenewCommand(config.id),
+  ),
+];
+
 const deliverKeys = async (
   context: Context,
   rollout: Rollout,
@@ -111,22 +142,10 @@ const deliverKeys = async (
   if (config.custody === 'gate') return renewMembers(context, rollout);
   // After a denial, the holder is more than this change behind.
   const change = (await readPendingKeyChange(context, config)) ?? keys;
-  const reason = change ? describeKeyChange(change) : 'The sealed key has been replaced.';
+  const reason = change ? describeKeyChange(change) : keyReplaced;
   const renewal = await renewTerm(context, config.id, { reason, wait: !yes });
   if (!change || !renewal.hasFailed) return renewal;
   return { ...renewal, lines: [...renewal.lines, adviseUndo(config.id)] };
-};
-
-/** That move may have read the vault before the change. */
-const describeRunningMove = async (
-  { lease }: Context,
-  { config, staged }: Change,
-): Promise<string[]> => {
-  const current = staged && (await lease.read(config.id));
-  if (!current || !isMidMove(current)) return [];
-  return [
-    `! ${config.id} is being moved. Afterwards, check that it has the new keys: ${applyAgain}`,
-  ];
 };
 
 /** @param options.yes a script never waits for an approver. */
@@ -149,10 +168,11 @@ export const finishChanges = async (
       vault,
       isReplacement: staged !== undefined,
     });
-    await publish(context, rollout);
+    const defersKeys = await isBehindMove(context, rollout);
+    await publish(context, rollout, { defersKeys });
     await wakeGuards(context, rollout);
-    rollouts.set(change, rollout);
-    lines.push(...(await describeRunningMove(context, change)));
+    if (defersKeys) lines.push(...deferKeys(rollout));
+    else rollouts.set(change, rollout);
   }
   const renewals: Renewal[] = [];
   for (const [{ keys }, rollout] of rollouts) {

@@ -6,6 +6,7 @@ import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts
 import { followsIdentity } from '../../../core/guard/builds.ts';
 import { listDifferentIdentity, type Setting } from '../../../core/guard/settings-digest.ts';
 import type { Sealed } from '../../../core/safety/lease.ts';
+import { isMidMove } from '../../../core/safety/resumption.ts';
 import {
   identity as identityFields,
   isSameIdentity,
@@ -27,6 +28,8 @@ export interface NodeRollout {
   readonly isUnpublished: boolean;
   /** It is the holder or a member, and has other keys than the vault. */
   readonly hasOldKeys: boolean;
+  /** It may have other keys than the vault, and a move has taken its term. */
+  readonly isMoving: boolean;
 }
 
 export interface Rollout {
@@ -46,10 +49,10 @@ const readSealed = async (
   { lease: leases, members }: Context,
   { id, custody }: ValidatorConfig,
   node: NodeConfig,
-): Promise<Sealed | null | undefined> => {
-  if (custody === 'gate') return (await members.read(id, node.id))?.sealed;
+): Promise<{ sealed?: Sealed | null | undefined; isMoving?: boolean }> => {
+  if (custody === 'gate') return { sealed: (await members.read(id, node.id))?.sealed };
   const lease = await leases.read(id);
-  return lease?.holder === node.id ? lease.sealed : undefined;
+  return lease?.holder === node.id ? { sealed: lease.sealed, isMoving: isMidMove(lease) } : {};
 };
 
 export const readRollout = async (
@@ -71,9 +74,9 @@ export const readRollout = async (
       ? !isSameIdentity(published, { ...published, ...identity })
       : follows && differences.length > 0;
     const mayDiffer = isReplacement || differences.some((name) => name !== 'chain.chainId');
-    const sealed = mayDiffer ? await readSealed(context, config, node) : undefined;
+    const { sealed, isMoving = false } = mayDiffer ? await readSealed(context, config, node) : {};
     const hasOldKeys = Boolean(sealed) && !(vault && isReleaseOf(sealed, vault));
-    return { node, follows, differences, isUnpublished, hasOldKeys };
+    return { node, follows, differences, isUnpublished, hasOldKeys, isMoving };
   };
   return { config, identity, nodes: await Promise.all(config.nodes.map(readNode)) };
 };
@@ -101,12 +104,15 @@ export const formatRollout = ({ config, nodes }: Rollout, changesIdentity: boole
       .join(', ');
   const restarting = listNames(({ isUnpublished, hasOldKeys }) => isUnpublished && !hasOldKeys);
   const renewed = listNames(({ follows, hasOldKeys }) => follows && hasOldKeys);
+  const moving = listNames(({ isMoving }) => isMoving);
   // The oldest guards report none of their settings.
   const old = listNames(
     ({ follows, differences }) => !follows && (changesIdentity || differences.length > 0),
   );
   return [
-    restarting && `  ~ The guards of ${restarting} follow by a restart of a few seconds.`,
+    moving
+      ? `  ! The move from ${moving} is under way, and gives only the keys that were approved for it.`
+      : restarting && `  ~ The guards of ${restarting} follow by a restart of a few seconds.`,
     renewed && `  ~ ${describeNewKeys(config, renewed)}`,
     old &&
       `  ! The guards of ${old} take the chain id and the keys only from their files, and cannot sign with others. First run: baton upgrade ${config.id}`,

@@ -1,20 +1,50 @@
 import type { UnusedBox } from '../../../adapters/aws/stores/unused-boxes.ts';
+import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { formatKeys } from '../../../core/admission/keys.ts';
+import { isMidMove } from '../../../core/safety/resumption.ts';
+import { readHolderKeys } from '../../../functions/queries/approved-keys.ts';
 import type { Context } from '../context.ts';
+import { readBatches } from './add-keys.ts';
 import type { KeyToSeal } from './read-key.ts';
+import { splitVault } from './split-vault.ts';
 import type { Target, Warn } from './target.ts';
 
 /** Sealing a validator's current keys again is a merge: the only step that erases its former ones. */
 
-/** A failure erases nothing, and must not keep an operator from repairing the sealed key. */
-export const listErasable = async (
-  { records }: Context,
-  { stored }: Target,
-): Promise<UnusedBox[]> =>
-  stored
-    ? records.unusedBoxes.list(stored.id).catch(logAndReturn('Listing the unused keys', []))
-    : [];
+/**
+ * Sets the sealed key aside if a move may still have to give it to a node. That is any key during a
+ * move, and otherwise the holder's unparsed key, because its replacement may be another one.
+ * @returns the boxes to erase once `record` has replaced the sealed key, or null during a move.
+ */
+export const prepareErasure = async (
+  context: Context,
+  { stored, sealed }: Target,
+  record: Vault,
+  warn: Warn,
+): Promise<UnusedBox[] | null> => {
+  if (!stored) return [];
+  const { unusedBoxes } = context.records;
+  const lease = await context.lease.read(stored.id);
+  if (lease && sealed && isMidMove(lease)) {
+    await unusedBoxes.add(
+      stored.id,
+      splitVault(sealed, await readBatches(context, stored, sealed)),
+    );
+    warn(
+      `${stored.id} is being moved with the keys that were approved for that move, so no former key is erased. To erase them, run this again afterwards.`,
+    );
+    return null;
+  }
+  const isUnparsed = record.publicKey === undefined;
+  const held = isUnparsed && lease?.sealed ? await readHolderKeys(context, lease) : undefined;
+  if (held && held.box === sealed?.box) await unusedBoxes.add(stored.id, [{ sealed }]);
+  // A failure erases nothing, and must not keep an operator from repairing the sealed key.
+  const unused = await unusedBoxes
+    .list(stored.id)
+    .catch(logAndReturn('Listing the unused keys', []));
+  return unused.filter((box) => box.sealed.box !== held?.box);
+};
 
 export const warnErased = (
   { sealed }: Target,

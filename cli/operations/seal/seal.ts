@@ -13,7 +13,7 @@ import { checkFarWatermark, requireAccepted } from '../plan/watermarks.ts';
 import type { SshHost } from '../ssh/host.ts';
 import { withRemoteFiles } from '../ssh/remote-files.ts';
 import { addBatch, checkListed, readAdditionBase } from './add-keys.ts';
-import { listErasable, warnErased } from './merge.ts';
+import { prepareErasure, warnErased } from './merge.ts';
 import type { KeyIdentity } from './compare-key.ts';
 import { formatFirstFew, readKey, type KeyToSeal } from './read-key.ts';
 import { createRecoveryWriter, nameBatchCopy } from './recovery-copy.ts';
@@ -304,12 +304,12 @@ const sealWhole = async (
     warn(`This replaces a different key, ${earlier}. Keep your own copy of that key.`);
   }
   // Listed first, so that a box that another command takes out of use meanwhile stays.
-  const unused = isStaged ? [] : await listErasable(context, target);
+  const unused = isStaged ? [] : await prepareErasure(context, target, record, warn);
   isStaged ||= !(await writeDirectly(context, validator, target, record));
   if (isStaged) {
     await context.records.vaults.stage(validator, record);
     await recordHistories(context, job, record, key.publicKeys);
-  } else {
+  } else if (unused) {
     await context.records.unusedBoxes.erase(validator, unused);
     warnErased(target, key, unused, warn);
   }

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import type { Vault } from '../../../adapters/aws/stores/vault.ts';
+import { isSameKey, type Vault } from '../../../adapters/aws/stores/vault.ts';
 import { findKeyFormat } from '../../../chains/registries/key-formats.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { requireNodesInFile } from '../../../core/config/monitored.ts';
@@ -134,12 +134,8 @@ export const checkKey = async (
   if (differs && (isNamed || (key.raw && stored))) throw error;
   if (error) warn(`${endWithPeriod(error.message)} baton apply checks it again.`);
   const matches = error === null;
-  const isSameKey =
-    key.publicKey !== undefined &&
-    key.publicKey === sealed?.publicKey &&
-    key.voter === sealed.voter;
   const isDirect =
-    isSameKey ||
+    isSameKey(key, sealed) ||
     (isLive ? await mayOverwrite(context, target, key, matches) : matches || sealed === undefined);
   return { differs, isDirect };
 };

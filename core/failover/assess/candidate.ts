@@ -1,3 +1,4 @@
+import { hashWithoutKeys } from '../../config/key-fields.ts';
 import { nodeName } from '../../config/config.ts';
 import { explainPendingOrder } from '../fencing/power-order.ts';
 import { findObservedFault } from '../readiness/observations.ts';
@@ -59,7 +60,12 @@ const checkOwnKeys = (input: AssessInput, lease: Lease): Choice | null => {
 };
 
 export const isWayBack = (input: AssessInput, lease: Lease, node: NodeId | null): boolean =>
-  node === findWayBack({ ...input, lease }, input.request, input.nowMs);
+  node ===
+  findWayBack(
+    { ...input, lease, settingsHash: hashWithoutKeys(input.config) },
+    input.request,
+    input.nowMs,
+  );
 
 /**
  * Best first. A node that needs no further approval comes before the others. Placement orders the

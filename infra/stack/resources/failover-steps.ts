@@ -21,6 +21,13 @@ import { keepWarm } from '../helpers/triggers.ts';
 /** Reads the last vote of the imported sign state, but not the sealed key in the same item. */
 const readImportedVote = allowProjection('ReadImportedVote', ['vault#*'], ['pk', 'watermark']);
 
+/** Tells whether the sealed keys have changed. KMS lets neither role open or pass on a box. */
+const readVaultLabel = allowProjection(
+  'ReadVaultLabel',
+  ['vault#*'],
+  ['pk', 'box', 'batches', 'publicKey'],
+);
+
 /**
  * Writes the list of attempts for operators, but not the history that the circuit breaker counts.
  */
@@ -82,6 +89,7 @@ export const failoverSteps = {
         'looks#*#heads',
         'batch#*',
       ]),
+      readVaultLabel,
       putItems('StoreApproval', ['approval#*', 'approvals#*', 'looks#*', 'batch#*#approval']),
       ...publishAlerts,
       // Remembers which Slack message shows the request.
@@ -121,6 +129,7 @@ export const failoverSteps = {
         'history#*',
         'table',
       ]),
+      readVaultLabel,
       logVotes,
       // Records how the holder failed, but can neither begin nor end a quarantine.
       putItems('NoteFault', ['quarantine#*#notes']),
