@@ -14,6 +14,7 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { decideRestart, markRestart, type Restart } from '../../core/safety/restart.ts';
 import { findContinuedTerm, keyFields } from '../../core/safety/term-keys.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { readKeysToRelease } from '../queries/approved-keys.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { requireNoPendingOrder } from '../queries/power-orders.ts';
 import { logVotes, readValidReport } from '../queries/recorded-votes.ts';
@@ -150,15 +151,15 @@ export const reinstate: Task<
       ? `${input.holder} has term ${term}.`
       : `Reinstated ${input.holder} in term ${term}: no other node got the key.`,
   });
-  const { config } = await requireConfig(deps, input.validator, signal);
+  const stored = await requireConfig(deps, input.validator, signal);
   if (current?.attempt === attempt) {
     const report = await deps.records.readReport(input.validator, input.holder, signal);
-    return { ...toOutput(current.term), ...getBaseline(input, config, report) };
+    return { ...toOutput(current.term), ...getBaseline(input, stored.config, report) };
   }
 
   const lease = await requireOwnedLease(deps, input, signal);
+  const { config, vault } = await readKeysToRelease(deps, stored, lease, signal);
   const node = config.nodes.find(({ id }) => id === lease.holder);
-  const vault = await deps.records.readVault(input.validator, signal);
   if (lease.holder !== input.holder || !node) {
     throw new BatonError('StaleTerm', `${input.holder} is not the holder of term ${lease.term}`, {
       fix: `baton status ${input.validator}`,
