@@ -1,3 +1,4 @@
+import { findApprovedKeys, type ApprovedTerm } from '../../../core/safety/approved-term.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import {
   applyWrite,
@@ -16,10 +17,11 @@ import { getNodeName } from './fence/world.ts';
 /**
  * `apply` replaces the keys and publishes them, while keys are released and guards crash. A release
  * may be abandoned, and its write arrive at any later time. The client keeps its keys through a
- * crash of its guard, and a guard removes only the keys that it knows.
+ * crash of its guard, and a guard removes only the keys that it knows. TakeTerm records the
+ * keys of its request after it has taken the term, and may fail to.
  */
 
-export type KeyChangeBug = 'unnamed' | 'any-item' | 'early';
+export type KeyChangeBug = 'unnamed' | 'any-item' | 'early' | 'newest-keys';
 
 const maxTerm = 3;
 const nodes = [amber, birch];
@@ -46,6 +48,11 @@ interface World {
   readonly lease: Lease;
   readonly vault: string;
   readonly published: string;
+  /** The keys that the request of the last move has shown. */
+  readonly shown: string;
+  /** The keys of the last release. */
+  readonly held: string;
+  readonly approved: ApprovedTerm | undefined;
   readonly nodes: Readonly<Record<string, Node>>;
   readonly running: Release | null;
   readonly abandoned: Omit<Release, 'write'> | null;
@@ -73,7 +80,8 @@ const change = (world: World, id: NodeId, changes: Partial<Node>): World => ({
 
 const write = (world: World, leaseWrite: LeaseWrite): World => {
   const outcome = applyWrite(world.lease, leaseWrite);
-  return outcome.outcome === 'done' ? { ...world, lease: outcome.lease } : world;
+  if (outcome.outcome !== 'done') return world;
+  return { ...world, lease: outcome.lease, held: outcome.lease.sealed?.box ?? world.held };
 };
 
 const store = (world: World, { node, item }: Omit<Release, 'write'>): World => {
@@ -83,8 +91,10 @@ const store = (world: World, { node, item }: Omit<Release, 'write'>): World => {
   return change(world, node, { items: items.with(slot, item) });
 };
 
-const listReleaseSteps = (world: World): Step<World>[] => {
-  const { lease, running, vault } = world;
+const listReleaseSteps = (world: World, bug: KeyChangeBug | null): Step<World>[] => {
+  const { lease, running, approved, held, shown } = world;
+  const recorded = findApprovedKeys({ approved, lease, configHash: '' })?.boxes[0];
+  const keys = bug === 'newest-keys' ? world.vault : (recorded ?? held);
   const { term, holder, candidate, phase } = lease;
   if (running?.isStored) {
     const ended = { ...world, running: null };
@@ -110,14 +120,17 @@ const listReleaseSteps = (world: World): Step<World>[] => {
       sealed: toSealed(node, item),
       attempt: attempt('release'),
     };
-    return step(`A release to ${getNodeName(node)} in term ${item.term} reads the ${vault} keys.`, {
-      ...world,
-      running: { node, item, write: transition(lease, options), isStored: false },
-    });
+    // Without its record, a move changes no key.
+    const isApproved = approved?.term === term ? keys === shown : [held, recorded].includes(keys);
+    return step(
+      `A release to ${getNodeName(node)} in term ${item.term} reads the ${keys} keys.`,
+      { ...world, running: { node, item, write: transition(lease, options), isStored: false } },
+      isApproved ? null : `The ${keys} keys are released, and the approver saw the ${shown} ones.`,
+    );
   };
   return [
-    ...(phase === 'FENCED' ? [begin(candidate, toItem(term, vault), release)] : []),
-    ...(!lease.sealed && term < maxTerm ? [begin(holder, toItem(term + 1, vault), reinstate)] : []),
+    ...(phase === 'FENCED' ? [begin(candidate, toItem(term, keys), release)] : []),
+    ...(!lease.sealed && term < maxTerm ? [begin(holder, toItem(term + 1, keys), reinstate)] : []),
   ];
 };
 
@@ -161,10 +174,18 @@ const listOtherSteps = (world: World): Step<World>[] => {
   const { lease, abandoned } = world;
   const candidate = lease.holder === amber ? birch : amber;
   const taken = takeTerm(lease, { claim: run('move'), candidate, attempt: attempt('take') });
+  const moving = { ...write(world, taken), shown: world.vault };
+  const { term, claim } = moving.lease;
+  const covers = { config: '', wayBack: false, probationMs: 0, fewVantages: false };
+  const approved = { ...covers, term, claim, keys: { boxes: [world.vault] } };
+  const takings = [
+    step('A term is taken.', { ...moving, approved }),
+    step('A term is taken, and its record is lost.', moving),
+  ];
   return [
     step('The vault gets the new keys.', { ...world, vault: 'new' }),
     step('The identity is published.', { ...world, published: world.vault }),
-    ...(lease.term < maxTerm ? [step('A term is taken.', write(world, taken))] : []),
+    ...(lease.term < maxTerm ? takings : []),
     ...(abandoned
       ? [step('A late write arrives.', { ...store(world, abandoned), abandoned: null })]
       : []),
@@ -186,6 +207,9 @@ export const keyChangeModel = (name: string, bug: KeyChangeBug | null): Model<Wo
     lease: makeLease({ sealed: toSealed(amber, first) }),
     vault: 'old',
     published: 'old',
+    shown: 'old',
+    held: 'old',
+    approved: undefined,
     nodes: {
       [amber]: { ...standby, loaded: 'old', isHolder: true, items: [null, first] },
       [birch]: standby,
@@ -195,7 +219,7 @@ export const keyChangeModel = (name: string, bug: KeyChangeBug | null): Model<Wo
   },
   steps: (world) => [
     ...listOtherSteps(world),
-    ...listReleaseSteps(world),
+    ...listReleaseSteps(world, bug),
     ...nodes.flatMap((id) => listGuardSteps(world, id, bug)),
   ],
   wrong: (world) => {
@@ -204,6 +228,9 @@ export const keyChangeModel = (name: string, bug: KeyChangeBug | null): Model<Wo
     const isForgotten = all.some(({ loaded, known }) => (loaded ?? known) !== known);
     return isForgotten ? 'A client has keys that its guard would not remove.' : null;
   },
-  encode: ({ lease: { term, phase, holder, sealed }, ...rest }) =>
-    JSON.stringify([term, phase, holder, sealed?.box, rest]),
+  encode: ({ lease: { term, phase, holder, sealed, releasedTerm }, approved, shown, ...rest }) => {
+    // A release ends the meaning of both.
+    const move = sealed ? null : [shown, releasedTerm, approved?.term, approved?.keys];
+    return JSON.stringify([term, phase, holder, sealed?.box, move, rest]);
+  },
 });
