@@ -161,6 +161,7 @@ export const controls: readonly Control[] = [
   watermark('few-vantages-lag', 'the one vantage and the standby both lag beyond the wide margin', {
     few: { lag: 3, maxLag: 1 },
   }),
+  keyChange('newest-keys', 'a release gives the keys that were applied last', 'newest-keys'),
   keyChange('keys-unnamed', 'a term does not name its keys', 'unnamed'),
   keyChange(
     'keys-of-failed-release',
