@@ -66,13 +66,19 @@ export const watermarkBugs: readonly Bug[] = [
     name: 'returned-term-skips-the-rest',
     story: 'The same, so that the guard starts a daemon at once, with an outdated watermark.',
     edits: [returnsAsNew],
-    catchers: [sim('--driver', 'systemd', '--seeds', '40')],
+    catchers: [
+      sim('--driver', 'systemd', '--seed', '76'),
+      sim('--driver', 'systemd', '--seeds', '300'),
+    ],
   },
   {
     name: 'returned-term-discards-the-tower',
     story: 'A Solana holder that has signed on archives its own tower, and does not wait.',
     edits: [returnsAsNew],
-    catchers: [sim('--driver', 'solana', '--seeds', '20')],
+    catchers: [
+      sim('--driver', 'solana', '--seed', '12'),
+      sim('--driver', 'solana', '--seeds', '60'),
+    ],
   },
   {
     name: 'known-vote-is-lowered-away',

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import { getChain } from '../../../../chains/registries/chains.ts';
-import type { Clock } from '../../../../core/safety/time.ts';
+import { epochMs, type Clock, type EpochMs } from '../../../../core/safety/time.ts';
 import { isGuardSigner, type GuardConfig } from '../../../../guard/config/config.ts';
 import type { OwnKeyFollower } from '../../../../guard/hand-over/own-key.ts';
 import { isStartBlocked } from '../../../../guard/state/marker.ts';
@@ -11,7 +11,7 @@ import type { Succession } from '../../../../guard/machine/succession.ts';
 import type { ValidatorUnit } from '../../../../guard/unit/validator-unit.ts';
 import type { CreateDriver, Daemon, MachineOptions } from '../node/guard-run.ts';
 import { Machine } from '../node/machine.ts';
-import type { Proc } from '../node/proc.ts';
+import { epochAtStartMs, type Proc } from '../node/proc.ts';
 import { AfterGuard } from '../operator/after-guard.ts';
 import { Docker } from '../operator/docker.ts';
 import { createExec, openValidatorUnit } from '../operator/guard-host.ts';
@@ -81,7 +81,9 @@ export class ClientMachine extends Machine implements Daemon {
     super({ ...options, folder: join(client.folder, `${options.node.name}-state`) });
     this.#client = client;
     this.#keyDir = join(client.folder, `${this.name}-run`);
-    this.createDriver = (real) => client.createDriver({ ...real, ...this.driverOptions });
+    const awsEpochMs = (): EpochMs => epochMs(epochAtStartMs + options.scheduler.wallMs);
+    this.createDriver = (real) =>
+      client.createDriver({ ...real, clock: { ...real.clock, awsEpochMs }, ...this.driverOptions });
     this.daemon = this;
     this.#install(client.hasOwnKey);
   }

@@ -4,7 +4,6 @@ import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { parseDistressCode } from '../../../../core/compat/legacy-text.ts';
 import { epochMs } from '../../../../core/safety/time.ts';
 import type { CreateDriver } from '../node/guard-run.ts';
-import { epochAtStartMs } from '../node/proc.ts';
 import { advance } from '../unattended.ts';
 import type { ClientMachine } from './client-machine.ts';
 import type { BeaconChain } from './clients/ethereum.ts';
@@ -51,8 +50,6 @@ const run = (name: DriverName, use: (scene: Scene) => Promise<void>): Promise<vo
       const { world, holder: machine } = deployment;
       const chain = deployment.network as BeaconChain;
       let faults: Faults = {};
-      const awsEpochMs = () => epochMs(epochAtStartMs + deployment.nowMs);
-      chain.publishGenesis(awsEpochMs());
 
       const { createDriver } = machine;
       const createWithFaults: CreateDriver = ({ config, clock, ...options }) =>
@@ -61,7 +58,6 @@ const run = (name: DriverName, use: (scene: Scene) => Promise<void>): Promise<vo
           config: { ...config, chain: { ...config.chain, beacon: beaconUrl + holderPath } },
           clock: {
             ...clock,
-            awsEpochMs,
             epochMs: () => epochMs(clock.epochMs() + (faults.machine ?? 0) * slotMs),
           },
         });

@@ -14,6 +14,7 @@ import {
 import { TestClient, token } from '../../../../support/chains/keymanager.ts';
 import { currentSockets, json, type Handler, type Request, type Response } from '../loopback.ts';
 import { beaconUrl, clientUrl } from '../network.ts';
+import { epochAtStartMs } from '../../node/proc.ts';
 import type { Client, Customers, DriverModel, Network, Site } from '../network.ts';
 import { TekuHome } from './teku-home.ts';
 
@@ -158,6 +159,8 @@ export class BeaconChain implements Network {
       if (slot % slotsPerEpoch < keyCount) this.#state.voted.add(slot);
     }
     this.tick();
+    const genesisSeconds = (epochAtStartMs - (this.#ticks * slotMs) / ticksPerSlot) / 1_000;
+    Object.assign(this.#state, { genesisSeconds });
   }
 
   createClient(site: Site): Client {
@@ -175,12 +178,6 @@ export class BeaconChain implements Network {
 
   get slot(): number {
     return Math.floor(this.#ticks / ticksPerSlot);
-  }
-
-  /** From now on its nodes show a genesis that fits this time, and their specification. */
-  publishGenesis(nowMs: number): void {
-    const genesisSeconds = (nowMs - (this.#ticks * slotMs) / ticksPerSlot) / 1_000;
-    Object.assign(this.#state, { genesisSeconds });
   }
 
   stallFinality(isStalled: boolean): void {
