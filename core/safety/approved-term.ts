@@ -12,8 +12,9 @@ const keyRef = z.object({
 export type KeyRef = z.infer<typeof keyRef>;
 
 /**
- * Which keys a move gives, and what its approval covers beyond that move. TakeTerm records it after it has checked the
- * approval and taken the term. It replaces only a further approval, never a term or a proof.
+ * Which keys a move gives, and what its approval covers beyond that move. TakeTerm records it after
+ * it has checked the approval and taken the term. It replaces only a further approval, never a term
+ * or a proof.
  */
 export const approvedTerm = z.object({
   term,

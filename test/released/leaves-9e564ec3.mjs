@@ -13,7 +13,10 @@ const byKey = new Map([[vector.publicKey, recipient]]);
 export const storeItems = async ({ world, custodian }) => {
   const { TopicPace } = await load('adapters/aws/messaging/pace.ts');
   const { listBatches } = await load('adapters/aws/stores/vault-batches.ts');
-  const { splitVault } = await load('cli/operations/admission/unused-keys.ts');
+  const { splitVault } = await load(
+    'cli/operations/admission/unused-keys.ts',
+    'cli/operations/seal/split-vault.ts',
+  );
   const { records, clock, table } = custodian;
   const node = world.birch.id;
   await records.writeFacts(

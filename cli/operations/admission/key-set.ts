@@ -1,3 +1,4 @@
+import { restoreBatches, selectUnused } from '../../../adapters/aws/stores/unused-boxes.ts';
 import {
   hashBoxes,
   joinBatches,
@@ -16,7 +17,7 @@ import { isStackOlder } from '../plan/monitored-changes.ts';
 import { readBatches, requireRoom } from '../seal/add-keys.ts';
 import { formatFirstFew } from '../seal/read-key.ts';
 import { listPublicKeys } from '../seal/chain-keys.ts';
-import { restoreBatches, selectUnused, splitVault } from './unused-keys.ts';
+import { splitVault } from '../seal/split-vault.ts';
 import { maxOfKind } from '../../../core/safety/watermark.ts';
 
 /** Fits a sealed set of keys to an edited configuration, without opening a box. */

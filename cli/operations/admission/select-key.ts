@@ -10,7 +10,7 @@ import { readBatches } from '../seal/add-keys.ts';
 import { isKeySetStale, listPublicKeys } from '../seal/chain-keys.ts';
 import { requireNetwork, checkSealedKey } from '../seal/compare-key.ts';
 import { deriveKeySet, type DerivedKey } from './key-set.ts';
-import { splitVault } from './unused-keys.ts';
+import { splitVault } from '../seal/split-vault.ts';
 
 export interface SelectedKey {
   /** The key that nodes will receive. Undefined for a key that stays in KMS. */
