@@ -20,6 +20,7 @@ interface Facts {
   readonly lease?: Partial<Lease>;
   readonly replacedTerm?: number;
   readonly isResumed?: boolean;
+  readonly changesKeys?: boolean;
 }
 
 test.each<[string, ReturnType<typeof toReport>, Facts, { since: number | null } | null]>([
@@ -33,13 +34,14 @@ test.each<[string, ReturnType<typeof toReport>, Facts, { since: number | null } 
   ['a resumed execution', toReport(5), { lease: { term: t(7) }, isResumed: true }, { since: 5 }],
   ['a term that may hide a retirement', toReport(5), { lease: { term: t(7) } }, { since: null }],
   ['a release that has begun', toReport(5), { replacedTerm: 6 }, { since: null }],
+  ['other keys', toReport(5), { changesKeys: true }, { since: null }],
   ['no watermark to keep', toReport(5), { lease: { watermark: undefined } }, { since: null }],
   ['a relinquish', toReport(5, 6), {}, null],
   ['a term that was given up', toReport(5, 5), {}, null],
   ['a proof', toReport(5), { lease: { evidence } }, null],
 ])('Reinstate decides for %s', (_, report, facts, expected) => {
   const lease = makeLease({ phase: 'FENCING', term: t(6), releasedTerm: t(5), ...facts.lease });
-  const all = { replacedTerm: 0, isResumed: false, ...facts, lease, report };
+  const all = { replacedTerm: 0, isResumed: false, changesKeys: false, ...facts, lease, report };
   expect(decideRestart(all)).toEqual(expected);
 });
 

@@ -24,6 +24,8 @@ export interface ReinstatementFacts {
   readonly replacedTerm: number;
   /** This term has replaced that of an execution that was interrupted. */
   readonly isResumed: boolean;
+  /** The term brings other keys. The holder's own record of such a key may be outdated. */
+  readonly changesKeys: boolean;
 }
 
 /**
@@ -32,12 +34,13 @@ export interface ReinstatementFacts {
  * @returns null if the holder has stopped, so that a new watermark can cover it too.
  */
 export const decideRestart = (facts: ReinstatementFacts): Restart | null => {
-  const { lease, report, replacedTerm, isResumed } = facts;
+  const { lease, report, replacedTerm, isResumed, changesKeys } = facts;
   const { releasedTerm } = lease;
   if (lease.evidence || (report.relinquished?.term ?? 0) >= releasedTerm) return null;
   // Any further term may hide a retirement, or a release in a table that has since been restored.
   const hasGap = lease.term !== releasedTerm + (isResumed ? 2 : 1);
-  if (hasGap || replacedTerm > releasedTerm || !lease.watermark) return { since: null };
+  const mayHaveOtherSigner = hasGap || replacedTerm > releasedTerm || changesKeys;
+  if (mayHaveOtherSigner || !lease.watermark) return { since: null };
   // A holder that is cut off may have missed earlier reinstatements too.
   const { armedTerm } = report;
   return { since: armedTerm !== undefined && armedTerm >= replacedTerm ? armedTerm : releasedTerm };

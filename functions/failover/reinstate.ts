@@ -91,31 +91,48 @@ const waitForRelinquish = async (
   }
 };
 
+const changesKeys = (config: ValidatorConfig, report: NodeReport | undefined): boolean =>
+  listDifferentIdentity(keyFields.parse(config.chain), report?.build ?? '').length > 0;
+
+interface Reinstatement {
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+  readonly plan: Plan | undefined;
+  /** The holder's. */
+  readonly report: NodeReport | undefined;
+}
+
 /** @returns null if the holder has stopped, or if its guard does not know the rule. */
 const readRestart = async (
   deps: Pick<Deps, 'records'>,
-  { lease, plan, report }: { lease: Lease; plan: Plan | undefined; report: NodeReport | undefined },
+  { config, lease, plan, report }: Reinstatement,
   signal: AbortSignal,
 ): Promise<Restart | null> => {
   // A lowering is for a halted chain, and the guard itself keeps it above its own votes.
   if (!report || !knowsRestarts(report.build) || plan?.lower) return null;
   const quarantine = await deps.records.readQuarantine(lease.validator, lease.holder, signal);
-  const isResumed = plan?.resumes?.keepsTerm === false;
-  return decideRestart({ lease, report, replacedTerm: quarantine?.term ?? 0, isResumed });
+  return decideRestart({
+    lease,
+    report,
+    replacedTerm: quarantine?.term ?? 0,
+    isResumed: plan?.resumes?.keepsTerm === false,
+    changesKeys: changesKeys(config, report),
+  });
 };
 
 /**
- * A planned term in place raises the watermark to the holder's last duty. A signer with a history for
- * each key may go on below it, and so loses no duty.
+ * Lets a signer with a history for each key go on below the new watermark, so that it loses no duty.
+ * A restart that keeps the watermark needs no such statement.
  */
 const stateContinuation = (
   { config, vault }: NodeRelease,
-  { lease, plan, isRaised }: { lease: Lease; plan: Plan | undefined; isRaised: boolean },
+  { lease, plan, restart }: Pick<Reinstatement, 'lease' | 'plan'> & { restart: Restart | null },
   failedTrial: string | undefined,
 ): Pick<Sealed, 'handover'> => {
   const keepsHistories = hasKeySet(config) && getChain(config).guardSigns(config.chain);
   const from = findContinuedTerm(lease);
-  if (!isRaised || !plan || !isInPlace(plan) || !keepsHistories || from === null) {
+  const isNeeded = restart ? restart.since === null : plan !== undefined && isInPlace(plan);
+  if (!isNeeded || !keepsHistories || from === null) {
     return failedTrial ? { handover: encodeContinuation(undefined, failedTrial) } : {};
   }
   return { handover: encodeContinuation({ from, imported: vault.watermark }, failedTrial) };
@@ -127,8 +144,7 @@ const getBaseline = (
   config: ValidatorConfig,
   report: NodeReport | undefined,
 ): Pick<z.input<typeof contract.output>, 'baseline'> => {
-  const otherKeys = listDifferentIdentity(keyFields.parse(config.chain), report?.build ?? '');
-  const changesNothing = plan?.candidate !== holder && otherKeys.length === 0;
+  const changesNothing = plan?.candidate !== holder && !changesKeys(config, report);
   return changesNothing ? { baseline: { height: null, acceptsOldTerm: true } } : {};
 };
 
@@ -186,7 +202,7 @@ export const reinstate: Task<
   const wasHealthy = plan?.kind === 'switchover';
   const report = reports.find((found) => found?.node === node.id);
   const [restart, head, failedTrial] = await Promise.all([
-    readRestart(deps, { lease, plan, report }, signal),
+    readRestart(deps, { config, lease, plan, report }, signal),
     deps.chains.getHead(config, signal),
     findReasonToSpare(deps, { config, lease, reports }, signal),
     input.ifAlive === true && requireLivingHolder(deps, { config, lease, wasHealthy }, signal),
@@ -204,7 +220,7 @@ export const reinstate: Task<
   const release = { config, vault, node, report, term: nextTerm(input.term) };
   const sealed = {
     ...(await sealForNode(deps, release, signal)),
-    ...stateContinuation(release, { lease, plan, isRaised: choice !== null }, failedTrial),
+    ...stateContinuation(release, { lease, plan, restart }, failedTrial),
   };
   const sealedWithHandover = lower
     ? withLowering(sealed, lease, lower)

@@ -99,7 +99,7 @@ const planReinstatement = (world: World, scope: RestartScope): Step<World> => {
   const { holder, term } = lease;
   const node = getNode(world, holder);
   const facts = { lease, report: toReport(node), replacedTerm: node.replacedTerm, isResumed };
-  const restart = scope.hasOldFunctions ? null : decideRestart(facts);
+  const restart = scope.hasOldFunctions ? null : decideRestart({ ...facts, changesKeys: false });
   const since = restart?.since ?? null;
   const key = { node: holder, term: (term + 1) as Term, box: '', dataKey: '', grantToken: '' };
   const pending = reinstate(lease, {

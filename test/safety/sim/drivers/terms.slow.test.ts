@@ -257,6 +257,13 @@ describe.each(cases)('$way.title, cut off at $moment, then $disturbance', (one) 
   );
 });
 
+const cutOffWhenTaken = (deployment: Deployment): void => {
+  deployment.world.writeListeners.push(({ before, after }) => {
+    const isTaken = before?.['phase']?.S === 'HELD' && after?.['phase']?.S === 'FENCING';
+    if (isTaken) cutOffHolder(deployment);
+  });
+};
+
 /** The holder signs on through a switchover, until its route returns. */
 const returnTerm = async (operator: ChangingOperator, meanwhile?: () => void): Promise<void> => {
   const { deployment } = operator;
@@ -318,15 +325,33 @@ describe('a term that returns while the chain does not finalize', () => {
       }),
   );
 
+  test('covers an added key with an estimate, and costs the other keys of a signer nothing', () =>
+    run('ethereum-signer', { arrangement: 'standby' }, async (operator) => {
+      const { deployment, environment } = operator;
+      const { world, network } = deployment;
+      await environment.handOver();
+      assert(await settle(deployment));
+      network.stallFinality?.(true);
+      await advance(world, maxEpochWaitMs);
+      const { watermark } = world.lease();
+      cutOffWhenTaken(deployment);
+      deployment.approvers.push('honest');
+      deployment.missedMs = 0;
+      await operator.toggleKey(0);
+      await environment.eventually(() => expect(world.lease().watermark).not.toEqual(watermark));
+      deployment.approvers.pop();
+      expect(readRestartMark(world.lease().sealed)).toEqual({ since: null });
+      expect(await settle(deployment)).toBe(true);
+      const { pace } = environment.meter;
+      const budgetMs = getReturnBudgetMs(pace) + getBudgetMs('add a key', 'standby', pace);
+      expect(deployment.missedMs).toBeLessThanOrEqual(budgetMs);
+    }));
+
   test('does not halt a chain that needs the vote of a holder that has stopped by itself', () =>
     run('cometbft', { policy: 'stop' }, async (operator) => {
       const { deployment, environment } = operator;
-      const { world, network } = deployment;
-      network.requireValidator?.();
-      world.writeListeners.push(({ before, after }) => {
-        const isTaken = before?.['phase']?.S === 'HELD' && after?.['phase']?.S === 'FENCING';
-        if (isTaken) cutOffHolder(deployment);
-      });
+      deployment.network.requireValidator?.();
+      cutOffWhenTaken(deployment);
       deployment.missedMs = 0;
       deployment.requestTermInPlace();
       expect(await settle(deployment)).toBe(true);
