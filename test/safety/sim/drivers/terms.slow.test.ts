@@ -4,7 +4,7 @@ import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { maxEpochWaitMs } from '../../../../core/failover/assess/unsettled.ts';
 import { readRestartMark } from '../../../../core/safety/restart.ts';
 import { isMidMove } from '../../../../core/safety/resumption.ts';
-import { getBudgetMs, getReturnBudgetMs } from '../../../support/life-cycle/budgets.ts';
+import { getBudgetMs, getReturnBudgetMs, type Pace } from '../../../support/life-cycle/budgets.ts';
 import { validator } from '../enrolment.ts';
 import { watermarkFile } from '../node/guard-run.ts';
 import { listAttempts } from '../on-call.ts';
@@ -46,6 +46,7 @@ interface Way {
   /** Cut off here, the holder may have stopped or not begun, and waits for its route. */
   readonly waitsAt: readonly Moment[];
   readonly step: 'hand over' | 'switch over' | 'renew the term';
+  readonly requests?: number;
   /** Nobody signs until Baton has repaired the move. */
   readonly isDisturbed?: true;
   readonly plan?: Partial<Plan>;
@@ -115,6 +116,7 @@ const ways: readonly Way[] = [
       await waitForEnd(operator.deployment);
       move(operator);
     },
+    requests: 2,
     signsOnAt: [leaseWrite],
     waitsAt: [],
     step: 'switch over',
@@ -209,24 +211,31 @@ const cases = ways.flatMap((way): Case[] => [
   ),
 ]);
 
-const getCaseBudgetMs = ({ way, moment, disturbance }: Case, { environment }: ChangingOperator) => {
-  const { pace } = environment.meter;
+/** Solana's and NEAR's clients replay what they have missed, at four times the chain's speed. */
+const getCatchUpMs = ({ chain, dutyMs, startMs }: Pace): number => {
+  if (!['solana', 'near'].includes(chain.kind)) return 0;
+  // A power cut loses up to 75 duties, and peers respond after 15. agave is healthy 128 slots early.
+  const waitMs = (15 + (chain.kind === 'solana' ? 128 : 0)) * dutyMs;
+  return (leadMs + startMs + 75 * dutyMs) / 3 + waitMs;
+};
+
+const getCaseBudgetMs = ({ way, moment, disturbance }: Case, pace: Pace): number => {
   const returnMs = getReturnBudgetMs(pace);
-  // agave catches up at four times the chain's speed, and may call itself healthy 128 slots early.
-  const catchUpMs = pace.chain.kind === 'solana' ? pace.startMs / 4 + 128 * pace.dutyMs : 0;
   const disturbanceMs = {
     nothing: 0,
     'a guard restart': leadMs + getBudgetMs('restart the guard', 'standby', pace),
     'a power cut':
-      getBudgetMs('lose power briefly', 'standby', { ...pace, powerMs: leadMs }) + catchUpMs,
+      getBudgetMs('lose power briefly', 'standby', { ...pace, powerMs: leadMs }) +
+      getCatchUpMs(pace),
   }[disturbance];
   if (way.signsOnAt.includes(moment)) return returnMs + disturbanceMs;
-  const wayMs = getBudgetMs(way.step, 'standby', pace) + (way.isDisturbed ? repairMs : 0);
-  // A Polkadot node must end to forget its keys, so it starts again for a term in place.
-  const reloadMs = pace.chain.kind === 'polkadot' ? pace.startMs : 0;
-  if (moment === never) return wayMs + (way.isDisturbed ? returnMs : 0) + reloadMs;
+  const stepMs = getBudgetMs(way.step, 'standby', pace) * (way.requests ?? 1);
+  const wayMs = stepMs + (way.isDisturbed ? repairMs : 0);
   // A new holder that is cut off loses the key again, by the way back or by a term in place.
-  return 2 * (wayMs + returnMs) + cutMs + disturbanceMs;
+  if (moment !== never) return 2 * (wayMs + returnMs) + cutMs + disturbanceMs;
+  // A Polkadot node must end to forget its keys, so it starts again for a term in place.
+  const isReloaded = pace.chain.kind === 'polkadot' && way.step !== 'switch over';
+  return wayMs + (way.isDisturbed || isReloaded ? returnMs : 0);
 };
 
 describe.each(cases)('$way.title, cut off at $moment, then $disturbance', (one) => {
@@ -252,7 +261,9 @@ describe.each(cases)('$way.title, cut off at $moment, then $disturbance', (one) 
       await way.begin(operator);
       expect([await settle(deployment), isCut]).toEqual([true, moment !== never]);
       if (moment === leaseWrite && way.signsOnAt.includes(moment)) expect(hasReturned).toBe(true);
-      expect(deployment.missedMs).toBeLessThanOrEqual(getCaseBudgetMs(one, operator));
+      expect(deployment.missedMs).toBeLessThanOrEqual(
+        getCaseBudgetMs(one, operator.environment.meter.pace),
+      );
     }),
   );
 });
