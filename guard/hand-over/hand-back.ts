@@ -1,4 +1,4 @@
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { refuse, type StateTransfer, type WayBack } from '../../chains/interface/node/transfer.ts';
@@ -23,6 +23,7 @@ import {
   startValidator,
   stopBoth,
   toTransferContext,
+  unmask,
   type HandOptions,
   type NodeMachine,
 } from './machine.ts';
@@ -82,14 +83,6 @@ const checkLease = ({ config }: NodeMachine, lease: Lease | undefined): BatonErr
     `${lease.holder} held the key last, and only that node may take it back`,
     'Run this there. If that machine is lost, follow docs/operations/keys.md#leave-baton.',
   );
-};
-
-/** Undoes a fence, which masks both units and moves the validator's own unit file aside. */
-const unmask = async ({ config, systemctl, unitFolder }: NodeMachine): Promise<void> => {
-  await systemctl('unmask', getGuardUnit(config), config.unit);
-  const file = join(unitFolder, config.unit);
-  if (existsSync(`${file}.fenced`) && !existsSync(file)) renameSync(`${file}.fenced`, file);
-  await systemctl('daemon-reload');
 };
 
 const waitForOwnKeyReport = async (machine: NodeMachine, before?: string): Promise<void> => {

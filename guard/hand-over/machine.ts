@@ -1,4 +1,12 @@
-import { chmodSync, existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
@@ -83,6 +91,14 @@ export const stopBoth = async ({
   }
   await stopValidator();
   await systemctl('stop', getGuardUnit(config));
+};
+
+/** Undoes a fence, which masks both units and moves the validator's own unit file aside. */
+export const unmask = async ({ config, systemctl, unitFolder }: NodeMachine): Promise<void> => {
+  await systemctl('unmask', getGuardUnit(config), config.unit);
+  const file = join(unitFolder, config.unit);
+  if (existsSync(`${file}.fenced`) && !existsSync(file)) renameSync(`${file}.fenced`, file);
+  await systemctl('daemon-reload');
 };
 
 export const startValidator = async ({ config, systemctl }: NodeMachine): Promise<void> => {
