@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { resolveLinks, isWithin } from '../../adapters/os/client-files.ts';
 import { refuse } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { BatonError } from '../../core/errors.ts';
 import { dropPeriod } from '../../core/format.ts';
 import { getGuardUnit } from '../../core/guard/installed-facts.ts';
@@ -27,6 +28,7 @@ import {
   startValidator,
   stopBoth,
   toTransferContext,
+  unmask,
   type HandOptions,
   type NodeMachine,
   isRunning,
@@ -42,6 +44,7 @@ import {
 } from './record.ts';
 import { resolveFolders } from './replace.ts';
 import { listChanges } from './settings.ts';
+import { isHandedOver } from './start-check.ts';
 import { checkStartedClient } from './started-client.ts';
 
 /**
@@ -352,9 +355,25 @@ export const planHandOver = async (
   return { search, isEnrolled, takeKey };
 };
 
+/**
+ * Unmasks a fenced node whose key has come back. Its report blocks every release, and Rejoin starts
+ * no such node, so nothing else would. The check before each start keeps its client down meanwhile.
+ */
+const liftFence = async (machine: NodeMachine): Promise<void> => {
+  const { config, property, print } = machine;
+  const guard = getGuardUnit(config);
+  const states = await Promise.all([config.unit, guard].map((unit) => property(unit, 'LoadState')));
+  if (!states.includes('masked') || !isHandedOver(config)) return;
+  if (!reportsDistress(await machine.readReport(), 'OwnKey')) return;
+  print(`Unmasking ${config.unit} and its guard. systemd still refuses a start with the key.`);
+  await unmask(machine);
+  await machine.systemctl('start', guard);
+};
+
 export const handOver = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
   const { config, print } = machine;
   const { stateDir } = config.paths;
+  await liftFence(machine);
   const { search, isEnrolled, takeKey } = await planHandOver(machine, options);
   await takeKey();
   warnOfCopies(machine, search);

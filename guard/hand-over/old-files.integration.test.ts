@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { recordImport } from '../../chains/ethereum/node/import-record.ts';
 import { parseNode } from '../../chains/ethereum/config.ts';
+import { toDistressFields } from '../../core/guard/distress.ts';
+import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import { enrolmentAdvice } from '../../core/guard/key-files.ts';
 import { clientNames } from '../../test/support/chains/ethereum-layouts.ts';
-import { hubKey, makeLease, t } from '../../test/support/core.ts';
+import { hubKey, makeLease, makeReport, t } from '../../test/support/core.ts';
 import {
   clientKinds,
   cometbftClient,
@@ -64,6 +66,31 @@ describe.each(clientKinds)('%s', (_, kind) => {
       expect(await findStartRefusal(machine)).toBeNull();
     },
   );
+
+  test.each([
+    ['its key has come back', true, 'loaded'],
+    ['it has no key', false, 'masked'],
+  ])('a hand-over after a fence, if %s', async (_, hasKey, loadState) => {
+    const { machine, config, state, restore } = await createGuardedNode(kind);
+    const units = [getGuardUnit(config), config.unit];
+    if (hasKey) await restore();
+    const distress = (await startGuard(machine)).getDistress();
+    const report = makeReport(toDistressFields(distress));
+    for (const unit of units) {
+      await machine.systemctl('mask', unit);
+      await machine.systemctl('stop', unit);
+    }
+    const fenced = { ...machine, readReport: async () => report };
+    // It may go on to refuse the old settings, as it does on any node.
+    await handOver(fenced, { keyFiles: [] }).catch((error) =>
+      expect(error.code).toBe('GuardRefused'),
+    );
+    for (const unit of units) expect(await machine.property(unit, 'LoadState')).toBe(loadState);
+    const mayHaveKey = (await takeInventory(machine)).state !== 'none';
+    expect(mayHaveKey && (state.running !== null || !(await findStartRefusal(machine)))).toBe(
+      false,
+    );
+  });
 
   test('its old settings alone are reported with their file, and stop nothing', async () => {
     const { dir, machine, config, state, restore } = await createGuardedNode(kind);

@@ -92,7 +92,8 @@ export const repeatHandOver = (
       return machine.guard ? 'active' : 'inactive';
     },
     systemctl: async (...args) => {
-      if (args.at(-1) === guardUnit) await controlGuard(machine, args[0]);
+      if (args[0] === 'unmask') machine.nodeMasked = false;
+      else if (args.at(-1) === guardUnit) await controlGuard(machine, args[0]);
       else if (args[0] !== 'daemon-reload') {
         await runCommand(['systemctl', ...args], { timeoutMs: systemctlMs });
       }
