@@ -4,6 +4,7 @@ import { getChain, getDutyNumbering } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { isContinued } from '../../core/failover/continuation.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import { readRestartMark } from '../../core/safety/restart.ts';
 import { getHeight, getLastCoveredHeight } from '../../core/safety/watermark.ts';
 import type { verifyMemory } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -29,6 +30,8 @@ export class SignatureSearcher {
   readonly #deps: Pick<Deps, 'chains'>;
   readonly #config: ValidatorConfig;
   readonly #watermarkHeight: number;
+  /** The vantages may lag, and a kept watermark does not cover what they have yet to show. */
+  readonly #margin: number;
 
   constructor(
     deps: Pick<Deps, 'chains'>,
@@ -39,12 +42,13 @@ export class SignatureSearcher {
     this.#config = config;
     this.memory = { ...memory };
     this.#watermarkHeight = getWatermarkHeight(config, lease);
+    this.#margin = readRestartMark(lease.sealed)?.since ? config.policy.watermarkMargin : 0;
   }
 
   /** Signatures up to this height may be the previous holder's. Null until a vantage has responded. */
   get above(): number | null {
     const { height } = this.memory;
-    return height === null ? null : Math.max(height, this.#watermarkHeight);
+    return height === null ? null : Math.max(height + this.#margin, this.#watermarkHeight);
   }
 
   isDue(waitedMs: number): boolean {
