@@ -1,6 +1,14 @@
 import { expect, test } from 'vitest';
 import { makeSnapshot, nowMs, type SnapshotOverrides } from '../../test/support/console.ts';
-import { amber, birch, fencing, makeConfig, makeReport, robin } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  fencing,
+  makeConfig,
+  makeReport,
+  robin,
+  t,
+} from '../../test/support/core.ts';
 import { encodeTakeoverWait } from '../guard/takeover-wait.ts';
 import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -46,6 +54,11 @@ test.each<[string, SnapshotOverrides, string]>([
   ['an abandoned move', { lease: fencing(), claimRunning: false }, resume],
   ['a key that KMS refuses', holder({ distress: 'access is denied' }), resume],
   ['the same without a standby', { ...holder({ distress: 'denied' }), silent: [birch] }, restart],
+  [
+    'a term that was given up, if every guard is silent',
+    { ...holder({ relinquished: { term: t(1), watermark: null } }), silent: [amber, birch] },
+    `sudo systemctl unmask baton-guard@hub-1.service && ${restart}`,
+  ],
   ['a wrong key', holder({ distress: 'KeyInvalid: x' }), 'baton doctor hub-1'],
   ['a refused Ethereum client', holder({ signing: true, distress: 'CallerRefused: x' }), resume],
   ['a failed call to Solana', holder({ distress: 'AdminCallFailed: x' }), resume],

@@ -1,7 +1,7 @@
 import { parseDistressCode, hasDistressTrait } from '../compat/legacy-text.ts';
 import { getEndReason } from '../failover/attempts.ts';
 import { endWithPeriod } from '../format.ts';
-import { getRestartCommand } from '../guard/installed-facts.ts';
+import { getRestartCommand, getUnmaskCommand } from '../guard/installed-facts.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -109,7 +109,12 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
   }
   if ((reports[holder.id]?.relinquished?.term ?? 0) >= lease.term) {
     const text = `The guard of ${holder.name} has given up term ${lease.term}, and never signs in it again.`;
-    return { text };
+    if (holder.guard !== 'silent') return { text };
+    const lastResort = {
+      text: `That guard is silent, and no other node can take over. Start the machine if it is down. A fence may have masked the guard. On ${holder.name}:`,
+      command: getUnmaskCommand(validator),
+    };
+    return { text, lastResort };
   }
   return unproven ?? findRefusal(snapshot, holder);
 };
