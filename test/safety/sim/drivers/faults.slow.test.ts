@@ -5,7 +5,7 @@ import { advance } from '../unattended.ts';
 import type { ClientEvent } from './events.ts';
 import { faults } from './faults.ts';
 import { driverNames, models, type DriverName } from './models.ts';
-import { drawPlan, type Plan, type Step } from './plan.ts';
+import { drawBasePlan, drawPlan, type Plan, type Step } from './plan.ts';
 import { simulateDriver, withDeployment, type DriverOutcome } from './simulate.ts';
 
 const step = (id: string, target: Step['target'] = 'holder'): Step => {
@@ -91,7 +91,7 @@ test('a server that a slow order cuts in quarantine, after its units have starte
 });
 
 test('a daemon whose machine returns from a power cut in time to relinquish needs no readmission', async () => {
-  const plan = drawPlan(models.systemd, 9_019);
+  const plan = drawBasePlan(models.systemd, 9_019);
   let proofs: readonly string[] = [];
   // The returning guard races the fence command, and the seed decides which one wins.
   for (let seed = plan.seed; seed < plan.seed + 30 && !proofs.includes('relinquished'); seed += 1) {
@@ -105,7 +105,7 @@ test('a daemon whose machine returns from a power cut in time to relinquish need
 test.each([270_102_007, 270_102_083])(
   'a new holder whose client is back just before its fence needs no readmission: seed %i',
   async (seed) => {
-    expect(await simulateDriver(drawPlan(models.solana, seed))).toMatchObject({
+    expect(await simulateDriver(drawBasePlan(models.solana, seed))).toMatchObject({
       findings: [],
       exemption: null,
     });
@@ -113,21 +113,21 @@ test.each([270_102_007, 270_102_083])(
 );
 
 test('a new holder that loses its power, and returns in time to relinquish, needs no readmission', async () => {
-  expect(await simulateDriver(drawPlan(models.lightning, 270_104_022))).toMatchObject({
+  expect(await simulateDriver(drawBasePlan(models.lightning, 270_104_022))).toMatchObject({
     findings: [],
     exemption: null,
   });
 });
 
 test('a daemon that keeps crashing between two duties awaits its readmission', async () => {
-  expect(await simulateDriver(drawPlan(models.lightning, 270_104_088))).toMatchObject({
+  expect(await simulateDriver(drawBasePlan(models.lightning, 270_104_088))).toMatchObject({
     findings: [],
     exemption: 'needsReadmit',
   });
 });
 
 test('a first holder that cannot open its key is not taken for one that is getting ready', () => {
-  const plan = { ...drawPlan(models.cometbft, 1), setup: 'auto' } as const;
+  const plan = { ...drawBasePlan(models.cometbft, 1), setup: 'auto' } as const;
   return withDeployment(plan, async (deployment) => {
     const { world } = deployment;
     world.takeAway('kms', 3_600_000, 'errors');

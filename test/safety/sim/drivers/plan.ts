@@ -142,9 +142,15 @@ const addMoveByHand = (random: Prng, steps: readonly Step[], setup: Setup): read
   return outage < 0 ? [...steps, cut, move] : steps.toSpliced(outage + 1, 0, move);
 };
 
-/** Up to seven events and faults, which may overlap, with a client of any speed. */
-export const drawPlan = (model: DriverModel, seed: number): Plan => {
-  const random = new Prng(seed + getPlanStream(model) * 2 ** 32);
+const openPlanStream = (model: DriverModel, seed: number): Prng =>
+  new Prng(seed + getPlanStream(model) * 2 ** 32);
+
+/** Up to five events and faults, which may overlap, with a client of any speed. */
+export const drawBasePlan = (
+  model: DriverModel,
+  seed: number,
+  random = openPlanStream(model, seed),
+): Plan => {
   const pace = drawPace(random, model);
   const setup = random.pick(listSetups(model));
   const isUnreachable = random.chance(setup === 'unanswered' ? 0.1 : 0.4);
@@ -163,7 +169,13 @@ export const drawPlan = (model: DriverModel, seed: number): Plan => {
     { weight: 1, attester: 'absent' },
   ] as const);
   const policy = random.chance(0.25) ? 'stop' : 'hold';
-  const all = addMoveByHand(random, addGuardEnd(random, steps), setup);
-  const switches = { maxSyncMs: drawMaxSyncMs(random) };
-  return { model, seed, setup, policy, hosting, attester, pace, steps: all, switches };
+  return { model, seed, setup, policy, hosting, attester, pace, steps: addGuardEnd(random, steps) };
+};
+
+/** The same with a move by hand and slow syncs, which change the schedule of a pinned seed. */
+export const drawPlan = (model: DriverModel, seed: number): Plan => {
+  const random = openPlanStream(model, seed);
+  const plan = drawBasePlan(model, seed, random);
+  const steps = addMoveByHand(random, plan.steps, plan.setup);
+  return { ...plan, steps, switches: { maxSyncMs: drawMaxSyncMs(random) } };
 };

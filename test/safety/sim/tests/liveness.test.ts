@@ -82,7 +82,11 @@ test.each([
   ['the advice undoes a fence that a restored table does not know of', 270_104_632],
   ['the advice covers a machine that dies while its guard waits to take over', 270_104_703],
 ])('%s', async (_, seed) => {
-  expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
+  const options = swarmOptions(seed);
+  // The case needs syncs that take no time. With the drawn ones, the seed has another schedule.
+  for (const switches of [{}, options.switches]) {
+    expect((await simulate({ ...options, switches })).violations).toEqual([]);
+  }
 });
 
 describe('the check fails', () => {
