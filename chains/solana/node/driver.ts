@@ -108,8 +108,8 @@ export class SolanaDriver extends HotDriver<SolanaNode, IdentityReply> {
     super.prepare();
     const record = this.#record.load();
     if (term === undefined || record?.term === term) return;
-    const keepsVotes = record?.exact === true && record.term >= (since ?? term);
-    this.#record.save({ term, exact: keepsVotes });
+    const isContinued = record !== null && record.term >= (since ?? term) && record.term < term;
+    this.#record.save({ term, exact: isContinued && record.exact });
   }
 
   /**
