@@ -76,6 +76,7 @@ test.each([1, 2, 4])('runs each leg once, with seed %i', async (seed) => {
   expect(holders).toEqual([amber, birch, amber]);
   expect(messages.filter((message) => message.startsWith('Started ')).length).toBe(2);
   // The functions' clocks drift apart, so Drill at times takes Watch for stopped and decides nothing.
-  const decided = messages.filter((message) => !message.includes('could not be checked'));
+  // It does the same just after one of the chain's late votes.
+  const decided = messages.filter((message) => !/could not be checked|is suspect/.test(message));
   expect(decided.at(-1)).toBe('No drill is due now.');
 });
