@@ -24,7 +24,7 @@ import { listViolations, settle, withDeployment } from './simulate.ts';
  */
 
 const minuteMs = 60_000;
-/** Longer than two waits for a proof, and than Verify's deadline. */
+/** Longer than a move that finds no proof, and than Verify's deadline. */
 const cutMs = 6 * minuteMs;
 /** From a restart or a power cut until the route returns. */
 const leadMs = 5_000;
@@ -164,11 +164,15 @@ const disturbances = {
 };
 type Disturbance = keyof typeof disturbances;
 
-const cutOffHolder = (deployment: Deployment, disturbance: Disturbance = 'nothing'): void => {
+const cutOffHolder = (
+  deployment: Deployment,
+  disturbance: Disturbance = 'nothing',
+  lengthMs = cutMs,
+): void => {
   const { holder, world } = deployment;
-  world.injectFault(holder.id, 'cutAws', cutMs);
-  deployment.after(cutMs - leadMs, () => disturbances[disturbance](holder, deployment));
-  deployment.after(cutMs);
+  world.injectFault(holder.id, 'cutAws', lengthMs);
+  deployment.after(lengthMs - leadMs, () => disturbances[disturbance](holder, deployment));
+  deployment.after(lengthMs);
 };
 
 const run = <T>(
@@ -249,7 +253,7 @@ describe.each(cases)('$way.title, cut off at $moment, then $disturbance', (one) 
       let isCut = false;
       let hasReturned = false;
       const cut = (): void => {
-        if (!isCut) cutOffHolder(deployment, disturbance);
+        if (!isCut) cutOffHolder(deployment, disturbance, cutMs * (way.requests ?? 1));
         isCut = true;
       };
       world.beforeState(moment, cut);
