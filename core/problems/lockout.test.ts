@@ -52,6 +52,11 @@ test.each<[string, SnapshotOverrides, string]>([
     `${resume} && baton failover hub-1`,
   ],
   ['an abandoned move', { lease: fencing(), claimRunning: false }, resume],
+  [
+    'an abandoned move, if every guard is silent',
+    { lease: fencing(), claimRunning: false, silent: [amber, birch] },
+    `sudo systemctl unmask baton-guard@hub-1.service && ${restart}`,
+  ],
   ['a key that KMS refuses', holder({ distress: 'access is denied' }), resume],
   ['the same without a standby', { ...holder({ distress: 'denied' }), silent: [birch] }, restart],
   [

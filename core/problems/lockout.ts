@@ -84,6 +84,11 @@ export const findUnproven = (
   return { ...obstacle, lastResort };
 };
 
+const adviseStartingGuard = (validator: string, { name }: NodeView): Advice => ({
+  text: `The guard of ${name} is silent, and no other node can take over. Start the machine if it is down. A fence may have masked the guard. On ${name}:`,
+  command: getUnmaskCommand(validator),
+});
+
 const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): Obstacle | null => {
   const { validator, config, lease, reports, readErrors } = snapshot;
   const holder = nodes.find((node) => node.holder);
@@ -102,19 +107,15 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
   }
   if (!lease || !holder || lease.claim === endClaim) return null;
   if (isMidMove(lease)) {
-    // With no standby left, the move can end only on the holder.
-    if (unproven && nodes.every(({ guard }) => guard === 'silent')) return unproven;
     const text = `${lease.claim} left term ${lease.term} in ${lease.phase}, which keeps every gate closed.`;
-    return { text };
+    if (nodes.some(({ guard }) => guard !== 'silent')) return { text };
+    // With no standby left, the move can end only on the holder.
+    return unproven ?? { text, lastResort: adviseStartingGuard(validator, holder) };
   }
   if ((reports[holder.id]?.relinquished?.term ?? 0) >= lease.term) {
     const text = `The guard of ${holder.name} has given up term ${lease.term}, and never signs in it again.`;
     if (holder.guard !== 'silent') return { text };
-    const lastResort = {
-      text: `That guard is silent, and no other node can take over. Start the machine if it is down. A fence may have masked the guard. On ${holder.name}:`,
-      command: getUnmaskCommand(validator),
-    };
-    return { text, lastResort };
+    return { text, lastResort: adviseStartingGuard(validator, holder) };
   }
   return unproven ?? findRefusal(snapshot, holder);
 };

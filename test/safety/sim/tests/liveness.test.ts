@@ -74,6 +74,7 @@ test.each<[string, Scenario]>([
 test.each([
   ['the advice names a fenced holder whose guard a copy has displaced', 7_300_054],
   ['the same, after other faults', 7_300_063],
+  ['the advice names that guard in an unfinished move too', 270_200_408],
   ['the advice names a way out if no fence works on a holder whose client is dead', 261_231_084],
   ['a write that the network delays may take a term after the breaker has opened', 7_300_048],
   ['the advice starts the only node, which was switched off for an attestation', 270_102_642],
