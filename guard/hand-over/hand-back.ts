@@ -1,5 +1,3 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { refuse, type StateTransfer, type WayBack } from '../../chains/interface/node/transfer.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';

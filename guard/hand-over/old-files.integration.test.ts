@@ -82,8 +82,8 @@ describe.each(clientKinds)('%s', (_, kind) => {
     }
     const fenced = { ...machine, readReport: async () => report };
     // It may go on to refuse the old settings, as it does on any node.
-    await handOver(fenced, { keyFiles: [] }).catch((error) =>
-      expect(error.code).toBe('GuardRefused'),
+    await handOver(fenced, { keyFiles: [] }).catch((error: unknown) =>
+      expect(error).toMatchObject({ code: 'GuardRefused' }),
     );
     for (const unit of units) expect(await machine.property(unit, 'LoadState')).toBe(loadState);
     const mayHaveKey = (await takeInventory(machine)).state !== 'none';
