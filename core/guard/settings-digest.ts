@@ -130,9 +130,11 @@ export const listSettingsAgainstRelease = (
     .map(([setting]) => setting);
 };
 
+export const isKeySetting = (setting: Setting): boolean => keySettings.includes(setting);
+
 /** Whether the guard that reports this build takes the setting from its next term. */
 export const isNamedByTerm = (build: string, setting: Setting): boolean =>
-  followsIdentity(build) && keySettings.includes(setting);
+  followsIdentity(build) && isKeySetting(setting);
 
 export const listDifferentIdentity = (identity: Identity, build: string): Setting[] =>
   listDifferences(listChainSettings(identity), build);
@@ -143,9 +145,7 @@ export const describeDifferentSettings = (
   settings: readonly Setting[],
   build = '',
 ): string => {
-  const isIdentity = settings.every(
-    (name) => name === 'chain.chainId' || keySettings.includes(name),
-  );
+  const isIdentity = settings.every((name) => name === 'chain.chainId' || isKeySetting(name));
   return isIdentity && followsIdentity(build)
     ? `its guard has not yet followed the change of ${settings.join(', ')} (if that lasts, run: baton apply validators.yaml)`
     : `its guard's file differs from the stack in ${settings.join(', ')} (correct /etc/baton/${validator}.json on that node and restart its guard)`;

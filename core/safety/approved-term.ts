@@ -63,6 +63,13 @@ export const findApprovedKeys = ({
   return approved.config === configHash ? null : undefined;
 };
 
+/** Whether the stored keys, and nothing else, have changed since an unreleased move was approved. */
+export const hasPendingKeys = ({ approved, lease, configHash, settingsHash }: TermFacts): boolean =>
+  approved?.settings !== undefined &&
+  approved.term > lease.releasedTerm &&
+  approved.settings === settingsHash &&
+  approved.config !== configHash;
+
 export const mayUseFewVantages = (facts: TermFacts): boolean =>
   getCurrent(facts)?.fewVantages === true;
 

@@ -2,11 +2,13 @@ import type { z } from 'zod';
 import type { AssessInput } from '../../core/failover/assess/assess-input.ts';
 import { isStalled } from '../../core/failover/assess/check-source.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hashWithoutKeys } from '../../core/config/key-fields.ts';
 import { reportsFailedTerm } from '../../core/watch/new-holder.ts';
 import type { PlacementFacts } from '../../core/failover/placement/placement.ts';
 import { isStillPlanned } from '../../core/failover/requests/planned-move.ts';
 import { estimateHead, getReadiness, moveKinds } from '../../core/failover/readiness/standby.ts';
 import { findObstacle } from '../../core/failover/readiness/stuck-standby.ts';
+import { hasPendingKeys } from '../../core/safety/approved-term.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
@@ -270,6 +272,10 @@ export const observe = async (
     view: partial?.view,
     stall,
     approved,
+    hasPendingKeys:
+      lease !== undefined &&
+      isMidMove(lease) &&
+      hasPendingKeys({ approved, lease, configHash: hash, settingsHash: hashWithoutKeys(config) }),
     verdict: verdict.state,
     head: verdict.head,
     ...getChainFacts(config),

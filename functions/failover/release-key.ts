@@ -100,7 +100,10 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
     ignoresKeys: false,
   });
   if (reason !== null) {
-    throw new BatonError('CandidateNotReady', `${candidate.name} is not ready: ${reason}`, {
+    const hint = isChangePending
+      ? '. This move gives the keys that were approved for it, not those that were applied since'
+      : '';
+    throw new BatonError('CandidateNotReady', `${candidate.name} is not ready: ${reason}${hint}`, {
       fix: retryCommand,
     });
   }

@@ -117,6 +117,9 @@ const isBehindMove = async (context: Context, { config, nodes }: Rollout): Promi
 /** A move may wait a long time for its proof, so the command does not wait for its end. */
 const deferKeys = ({ config, nodes }: Rollout): string[] => [
   `! ${config.id} is being moved, and that move gives the keys that were approved for it. ${changeWaits} Once the move has ended${hasKeySet(config) ? '' : ' and the chain expects the new key'}, run the next command.`,
+  ...(nodes.every(({ follows }) => follows)
+    ? []
+    : ["! Leave the guards' files as they are until that move has ended."]),
   // `apply` notices only the keys that guards report.
   formatNext(
     nodes.some(({ isUnpublished }) => isUnpublished) ? applyAgain : formatRenewCommand(config.id),

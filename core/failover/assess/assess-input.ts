@@ -23,6 +23,8 @@ export interface AssessInput extends ValidatorState {
   /** Set if no majority of the vantages responds to a failover. `silent` then covers the holder. */
   readonly view?: 'none' | 'few' | 'few-show-misses' | undefined;
   readonly approved?: ApprovedTerm | undefined;
+  /** See `NodeFacts`. */
+  readonly hasPendingKeys?: boolean;
   /** Without it, a last duty is not compared with the head. */
   readonly duty?: DutyNumbering;
   /**

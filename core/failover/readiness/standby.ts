@@ -2,6 +2,7 @@ import { dropPeriod } from '../../format.ts';
 import { areBuildsCompatible, formatBuild } from '../../guard/builds.ts';
 import {
   describeDifferentSettings,
+  isKeySetting,
   isNamedByTerm,
   listDifferentSettings,
   type Setting,
@@ -38,9 +39,11 @@ export interface NodeFacts extends Pick<
   | 'obstacle'
 > {
   readonly lease: Pick<Lease, 'holder'> | undefined;
+  /** The move gives other keys than `config` names. ReleaseKey compares the guard's file with those. */
+  readonly hasPendingKeys?: boolean;
 }
 
-export type StandbyFacts = Pick<ValidatorState, keyof NodeFacts | keyof PlacementFacts>;
+export type StandbyFacts = NodeFacts & Pick<ValidatorState, 'lease' | keyof PlacementFacts>;
 
 export interface MoveKind {
   /** The validator does not sign, so a machine that is being drained is better than none. */
@@ -131,7 +134,9 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
   const enrolledBuild = lease ? report.build : '';
   // An emergency needs only a node that can sign.
   const canSignDespite = (setting: Setting): boolean =>
-    setting === 'onControlPlaneLoss' || isNamedByTerm(enrolledBuild, setting);
+    setting === 'onControlPlaneLoss' ||
+    isNamedByTerm(enrolledBuild, setting) ||
+    (facts.hasPendingKeys === true && isKeySetting(setting));
   const differences = listDifferentSettings(config, report.build).filter(
     (setting) => (move.isPlanned && !isRenewal) || !canSignDespite(setting),
   );

@@ -436,14 +436,32 @@ test('a key that was exported from an ended lease stays away, even if TakeTerm r
   }));
 
 describe('a single key that is replaced', () => {
+  const prepareReplacement = async (operator: Operator) => {
+    const seed = createHash('sha256').update('hub-2').digest();
+    const { publicKey } = getTestKey('hub-2');
+    return operator.suspendApply(await operator.replaceKey(seed.toString('base64'), { publicKey }));
+  };
+
+  test('blocks no interrupted move to a guard that takes the key from its file', () =>
+    run('cometbft', {}, async (operator) => {
+      const standby = operator.deployment.standby ?? assert.fail();
+      standby.hasOldGuard = true;
+      standby.killGuard();
+      await advance(operator.world, 120_000);
+      const resume = await prepareReplacement(operator);
+      await switchOver(operator);
+      const { lines } = await operator.duringMove(resume);
+      expect(lines.join('\n')).toContain("Leave the guards' files");
+      stopExecution(operator);
+      await operator.finishMove();
+      expect(await operator.environment.findSigners()).toEqual(['birch']);
+    }));
+
   test('during a move waits for its own request: cometbft', () =>
     run('cometbft', {}, async (operator) => {
       const { deployment } = operator;
       const approved = operator.readSealedBox();
-      const seed = createHash('sha256').update('hub-2').digest();
-      const { publicKey } = getTestKey('hub-2');
-      const file = await operator.replaceKey(seed.toString('base64'), { publicKey });
-      const resume = await operator.suspendApply(file);
+      const resume = await prepareReplacement(operator);
       deployment.missedMs = 0;
       await switchOver(operator);
       await operator.duringMove(resume);

@@ -6,6 +6,7 @@ import { homeVantage } from '../../../../core/watch/shard.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../../core/config/config.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
+import { isMidMove } from '../../../../core/safety/resumption.ts';
 import type { LocalKms } from '../../../../local/aws/kms.ts';
 import type { Chain } from '../chain.ts';
 import { ReleaseLog } from '../checks/halts.ts';
@@ -247,6 +248,14 @@ export class Stack {
     if (!installed) {
       this.addMachine({ config }, node).boot();
     } else if (watchedKey(installed.config) !== watchedKey(config)) {
+      const lease = this.lease(config.id);
+      // `apply` tells the operator to leave an old guard's file alone until the move has ended.
+      if (this.machines.get(node.id)?.hasOldGuard && lease && isMidMove(lease)) {
+        this.#shared.scheduler.after(10_000, 'install', () => {
+          this.#install(this.config(config.id) ?? config, node);
+        });
+        return;
+      }
       this.#shared.log(`The guard of ${node.name} is installed for the new key.`);
       installed.config = config;
       this.rekeyedIn.set(node.id, this.lease(config.id)?.releasedTerm);
