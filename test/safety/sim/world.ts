@@ -367,15 +367,17 @@ export class World {
   getWritableKeys(arn: string): readonly string[] | null {
     const known = this.#writableKeys.get(arn);
     if (known !== undefined) return known;
-    const own = this.validators.flatMap(({ id, config }) =>
-      config.nodes
+    // A node keeps its role when the configuration drops it.
+    const own = this.validators.flatMap(({ id, config, machines }) =>
+      [...machines.values()]
+        .map(({ options }) => options.node)
         .filter(({ principal }) => principal === arn)
         .flatMap((node) => [
           itemKeys.node(id, node.id),
           itemKeys.rest(id, node.id),
           itemKeys.facts(id, node.id),
           ...this.furtherNodeItems.map((name) => `${itemKeys.node(id, node.id)}#${name}`),
-          ...(config.custody === 'gate' ? [itemKeys.arbiter(id)] : []),
+          ...(config.custody === 'gate' ? [itemKeys.arbiter(id), itemKeys.arbiter(id, '*')] : []),
         ]),
     );
     const keys = own.length > 0 ? [...own, itemKeys.bell()] : null;

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { hashJson } from '../../../../core/canonical.ts';
-import type { ValidatorConfig } from '../../../../core/config/config.ts';
+import type { NodeConfig, ValidatorConfig } from '../../../../core/config/config.ts';
 import { endClaim, type Lease } from '../../../../core/safety/lease.ts';
 import { covers, type Watermark } from '../../../../core/safety/watermark.ts';
 import { parseLoweringOrder } from '../../../../chains/cometbft/node/own-vote.ts';
@@ -192,9 +192,14 @@ export class InvariantChecker extends ViolationReporter {
     this.violate(`${node} tried to open its gate in term ${term}, which fences it`);
   }
 
+  /** Also those that the configuration does not list at present. */
+  get #nodes(): NodeConfig[] {
+    return [...this.#options.machines.values()].map(({ options }) => options.node);
+  }
+
   /** A node decrypted the key. */
   onDecrypt(arn: string, context: Readonly<Record<string, string>>): void {
-    const node = this.#options.config().nodes.find(({ principal }) => principal === arn);
+    const node = this.#nodes.find(({ principal }) => principal === arn);
     if (
       !node ||
       context['node'] !== node.id ||
@@ -206,8 +211,8 @@ export class InvariantChecker extends ViolationReporter {
 
   onWrite(write: TableWrite): void {
     this.#freeze.onWrite(write, this.#options.scheduler.nowMs);
-    const { id, nodes } = this.#options.config();
-    const member = nodes.find((node) => write.pk === itemKeys.member(id, node.id));
+    const { id } = this.#options.config();
+    const member = this.#nodes.find((node) => write.pk === itemKeys.member(id, node.id));
     const memberTerm = write.after?.['sealed']?.M?.['term']?.N;
     if (member && memberTerm) this.publish(member.id, Number(memberTerm));
     if (write.pk !== itemKeys.lease(id)) return;

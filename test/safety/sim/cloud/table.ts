@@ -49,6 +49,9 @@ const project = (item: StoredItem, input: Data): StoredItem => {
   return Object.fromEntries(Object.entries(item).filter(([name]) => names.includes(name)));
 };
 
+const matchesKey = (pattern: string, pk: string): boolean =>
+  pattern.endsWith('*') ? pk.startsWith(pattern.slice(0, -1)) : pk === pattern;
+
 export class Table {
   readonly items = new Map<string, StoredItem>();
   #id = 'table-1';
@@ -163,7 +166,7 @@ export class Table {
 
   /**
    * @param own the only keys that this caller may write, or null for a function or an operator, who
-   * may write any.
+   * may write any. As in IAM, a key may end in `*`.
    */
   handle(
     action: string,
@@ -175,7 +178,7 @@ export class Table {
     if (action === 'DescribeTable') {
       return { Table: { TableName: definition.TableName, TableId: this.#id, ...this.#restored } };
     }
-    if (own !== null && action !== 'GetItem' && !own.includes(String(pk))) {
+    if (own !== null && action !== 'GetItem' && !own.some((key) => matchesKey(key, pk))) {
       throw new ServiceError('AccessDeniedException', `${by} may not write ${pk}`);
     }
     if (action === 'Scan') return this.#scan(input);

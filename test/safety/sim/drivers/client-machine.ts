@@ -1,6 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandResult } from '../../../../adapters/os/commands.ts';
+import type { DriverOptions } from '../../../../chains/interface/node/driver.ts';
 import { getChain } from '../../../../chains/registries/chains.ts';
 import { epochMs, type Clock, type EpochMs } from '../../../../core/safety/time.ts';
 import { isGuardSigner, type GuardConfig } from '../../../../guard/config/config.ts';
@@ -11,6 +12,7 @@ import type { Succession } from '../../../../guard/machine/succession.ts';
 import type { ValidatorUnit } from '../../../../guard/unit/validator-unit.ts';
 import type { CreateDriver, Daemon, MachineOptions } from '../node/guard-run.ts';
 import { Machine } from '../node/machine.ts';
+import type { CreateMemberDriver } from '../node/member-guard.ts';
 import { epochAtStartMs, type Proc } from '../node/proc.ts';
 import { AfterGuard } from '../operator/after-guard.ts';
 import { Docker } from '../operator/docker.ts';
@@ -34,14 +36,19 @@ import type { UnitDefinition } from '../../../../local/systemd/definition.ts';
 
 /** A machine on which systemd runs a chain's fake client, and a guard with the real driver. */
 
-export interface ClientOptions {
+/** The real drivers of the client's chain. */
+export interface Drivers {
+  readonly createDriver: CreateDriver;
+  readonly createMemberDriver: CreateMemberDriver | undefined;
+}
+
+export interface ClientOptions extends Drivers {
   readonly network: Network;
   readonly folder: string;
   readonly model: DriverModel;
   readonly hasOwnKey: boolean;
   /** The guard and the unit check the client's files, if it has any. */
   readonly inspectsFiles: boolean;
-  readonly createDriver: CreateDriver;
   readonly onSigned: (machine: ClientMachine, isCurrent: boolean) => void;
   readonly onUnknownProgram: (commandLine: string) => void;
 }
@@ -54,8 +61,8 @@ const pollMs = 50;
 export class ClientMachine extends Machine implements Daemon {
   process!: ClientProcess;
   guardFile!: Daemon['guardFile'] & { readonly paths: { readonly stateDir: string } };
-  driverOptions: Daemon['driverOptions'];
   readonly createDriver: CreateDriver;
+  readonly createMemberDriver: CreateMemberDriver | undefined;
   /** Loading takes minutes. A run checks at its end that somebody signs. */
   override readonly maxSilentMs = Infinity;
   systemd!: MachineSystemd;
@@ -64,6 +71,7 @@ export class ClientMachine extends Machine implements Daemon {
   isBeaconStalled = false;
   isFullNode = false;
   readonly #client: ClientOptions;
+  #driverOptions: object | undefined;
   #docker: Docker | undefined;
   #definition!: UnitDefinition;
   /** It starts after the guard is ready, and stops before the guard if both are to stop. */
@@ -82,8 +90,14 @@ export class ClientMachine extends Machine implements Daemon {
     this.#client = client;
     this.#keyDir = join(client.folder, `${this.name}-run`);
     const awsEpochMs = (): EpochMs => epochMs(epochAtStartMs + options.scheduler.wallMs);
-    this.createDriver = (real) =>
-      client.createDriver({ ...real, clock: { ...real.clock, awsEpochMs }, ...this.driverOptions });
+    const connect = <Options extends Pick<DriverOptions, 'clock'>>(real: Options): Options => ({
+      ...real,
+      clock: { ...real.clock, awsEpochMs },
+      ...this.#driverOptions,
+    });
+    const { createDriver, createMemberDriver } = client;
+    this.createDriver = (real) => createDriver(connect(real));
+    this.createMemberDriver = createMemberDriver && ((real) => createMemberDriver(connect(real)));
     this.daemon = this;
     this.#install(client.hasOwnKey);
   }
@@ -127,7 +141,7 @@ export class ClientMachine extends Machine implements Daemon {
       .some((unit) => unit.startsWith('baton-guard@'));
     const { guardChain, driverOptions } = this.process.client;
     const chain = { ...guardChain, ...(isInContainer && { clientUid: clientUser.uid }) };
-    this.driverOptions = driverOptions;
+    this.#driverOptions = driverOptions;
     this.guardFile = { unit: unitName, paths: { keyDir, stateDir }, chain };
     this.systemd = this.#newSystemd();
   }

@@ -11,9 +11,8 @@ import {
 } from '../../../../core/failover/fencing/quarantine.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
-import { yaml } from '../../../support/core.ts';
+import { withCedar, yaml } from '../../../support/core.ts';
 import type { Caller } from '../cloud/network.ts';
-import type { CreateDriver } from '../node/guard-run.ts';
 import { epochAtStartMs } from '../node/proc.ts';
 import type { MachineSystemd } from '../operator/systemd.ts';
 import { robin } from '../operators.ts';
@@ -21,13 +20,13 @@ import { getScenario } from '../scenarios.ts';
 import type { ApproverKind } from '../setup.ts';
 import { World } from '../world.ts';
 import { createAttester } from './attesters.ts';
-import { ClientMachine } from './client-machine.ts';
+import { ClientMachine, type Drivers } from './client-machine.ts';
 import { Hosting, toHostedConfig } from './hosting.ts';
 import type { Response } from './loopback.ts';
 import type { DriverModel, Network } from './network.ts';
 import type { Plan } from './plan.ts';
 
-/** One validator of a fake chain on two machines, with the chain's default policy and timing. */
+/** One validator of a fake chain on two machines, or on three if it is active-active. */
 
 export interface Problem {
   readonly code: 'NobodySigns' | 'HolderFault' | 'NoStandby' | 'AwaitsReadmit';
@@ -38,7 +37,7 @@ interface DeploymentOptions {
   readonly plan: Plan;
   readonly network: Network;
   readonly folder: string;
-  readonly createDriver: CreateDriver;
+  readonly drivers: Drivers;
 }
 
 const approveAfterMs = 30_000;
@@ -49,7 +48,7 @@ const maxRepeats = 12;
 export const stopReportMs = 18_000;
 
 interface ValidatorsFile {
-  readonly validators: [{ nodes: object[] } & Record<string, unknown>];
+  readonly validators: [{ nodes: { name: string }[] } & Record<string, unknown>];
 }
 
 const buildFile = (
@@ -70,6 +69,7 @@ const buildFile = (
     timing: { ...model.timing, quietWaitMs: 0 },
   }) as ValidatorsFile;
   if (arrangement === 'one-node' || arrangement === 'refused') file.validators[0].nodes.pop();
+  if (arrangement === 'active-active') withCedar(file.validators[0]);
   return file;
 };
 
@@ -107,7 +107,7 @@ export class Deployment {
   readonly downVantages = new Set<string>();
   #lastDutyMs = -Infinity;
 
-  constructor({ plan, network, folder, createDriver }: DeploymentOptions) {
+  constructor({ plan, network, folder, drivers }: DeploymentOptions) {
     const { seed, setup, model, hosting } = plan;
     this.plan = plan;
     this.model = model;
@@ -143,7 +143,7 @@ export class Deployment {
               model,
               hasOwnKey: !this.hasBaton || (isNew && options.node.name === config.holder),
               inspectsFiles: plan.hasOldFiles === true,
-              createDriver,
+              ...drivers,
               onSigned: (machine, isCurrent) => this.#onSigned(machine, isCurrent),
               onUnknownProgram: (line) => this.world.checker.violate(`${line} is not simulated`),
             },
@@ -151,7 +151,7 @@ export class Deployment {
       },
     });
     if (plan.hasOldFiles) this.world.furtherNodeItems = ['client', 'keys', 'duty'];
-    this.machines = this.world.nodes.slice(0, this.hasBaton ? 2 : 1) as ClientMachine[];
+    this.machines = this.world.nodes.slice(0, this.hasBaton ? undefined : 1) as ClientMachine[];
     this.hosting = new Hosting(this.world, hosting);
     this.world.operators.attester = createAttester(this, plan.attester);
   }

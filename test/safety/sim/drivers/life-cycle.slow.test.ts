@@ -13,11 +13,10 @@ import { listSteps, type StepName } from '../../../support/life-cycle/steps.ts';
 import { listLoneAlarms } from '../checks/alarms.ts';
 import { listAttempts } from '../on-call.ts';
 import { advance } from '../unattended.ts';
-import { cometbftMembers } from './clients/cometbft.ts';
 import type { Deployment } from './deployment.ts';
 import { SimEnvironment } from './environment.ts';
 import { firstStart } from './events.ts';
-import { models } from './models.ts';
+import { memberModels, models } from './models.ts';
 import type { DriverModel } from './network.ts';
 import { planEvent } from './plan.ts';
 import { withDeployment } from './simulate.ts';
@@ -26,7 +25,7 @@ import { withDeployment } from './simulate.ts';
 const rowModels: Readonly<Record<Exclude<RowName, 'rocket-pool'>, DriverModel>> = {
   'cometbft-one-node': models.cometbft,
   'cometbft-two-nodes': models.cometbft,
-  'cometbft-active-active': cometbftMembers,
+  'cometbft-active-active': memberModels['cometbft-active-active'],
   'ethereum-signer': models['ethereum-signer'],
   'ethereum-keymanager': models['ethereum-keymanager'],
   'eth-docker': { ...models['ethereum-signer'], isInContainer: true },

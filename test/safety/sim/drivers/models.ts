@@ -1,6 +1,6 @@
-import { cometbft } from './clients/cometbft.ts';
+import { cometbft, cometbftMembers } from './clients/cometbft.ts';
 import { daemon } from './clients/daemon.ts';
-import { ethereum } from './clients/ethereum.ts';
+import { ethereum, ethereumMembers } from './clients/ethereum.ts';
 import { lightning } from './clients/lightning.ts';
 import { near } from './clients/near.ts';
 import { polkadot } from './clients/polkadot.ts';
@@ -19,6 +19,12 @@ export const models = {
   'ethereum-signer': ethereum('signer'),
   systemd: daemon,
   lightning,
+};
+
+/** Every member driver. */
+export const memberModels = {
+  'cometbft-active-active': cometbftMembers,
+  'ethereum-active-active': ethereumMembers,
 };
 
 export type DriverName = keyof typeof models;

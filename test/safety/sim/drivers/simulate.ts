@@ -172,13 +172,14 @@ export const withDeployment = async <T>(
   use: (deployment: Deployment) => Promise<T>,
 ): Promise<T> => {
   const { model, seed, setup, policy, hosting, attester, pace } = plan;
-  const createDriver = await getNodeCode(model).driver();
+  const { driver, memberDriver } = getNodeCode(model);
+  const drivers = { createDriver: await driver(), createMemberDriver: await memberDriver?.() };
   // A run never yields to the event loop, which frees what the previous one left behind.
   await setImmediate();
   const random = new Prng(-seed);
   return inDriverSandbox(random, async (folder) => {
     const network = model.createNetwork(folder, random, plan.hasOldFiles);
-    const deployment = new Deployment({ plan, network, folder, createDriver });
+    const deployment = new Deployment({ plan, network, folder, drivers });
     const { world } = deployment;
     world.log(`Plan: ${JSON.stringify({ setup, policy, hosting, attester, pace })}.`);
     return use(deployment).finally(() => world.scheduler.end());

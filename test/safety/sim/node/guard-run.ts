@@ -45,7 +45,7 @@ import {
 } from '../../../../chains/shared/node/term-record.ts';
 import { StateFile } from '../../../../chains/shared/signer/watermark-file.ts';
 import { createClients, type Clients, type Services } from '../cloud/clients.ts';
-import { createMemberGuard, createMemberTable } from './member-guard.ts';
+import { createMemberGuard, createMemberTable, type CreateMemberDriver } from './member-guard.ts';
 import type { OwnKey } from './own-key.ts';
 import { Proc } from './proc.ts';
 import type { Caller, Wire, connected } from '../cloud/network.ts';
@@ -110,8 +110,7 @@ export interface Daemon {
   /** Its part of the guard's file. */
   readonly guardFile: Readonly<Record<string, unknown>>;
   readonly createDriver?: CreateDriver | undefined;
-  /** How the guard of an active-active member reaches it. */
-  readonly driverOptions?: object | undefined;
+  readonly createMemberDriver?: CreateMemberDriver | undefined;
   openSuccession(): Succession;
   setStartLock(isLocked: boolean): void;
   /** The key in the memory of its process. */
@@ -448,18 +447,25 @@ export class GuardRun {
       if (folder === undefined) throw new TypeError('a member needs a real folder');
       const node = {
         ...this.#connectNode(),
-        ...this.#machine.daemon?.driverOptions,
+        ...(clientUnit && {
+          ...this.#connectUnit(config, clientUnit),
+          restart: () => clientUnit.restart(config.unit),
+        }),
         publishFacts: this.#facts?.publish,
       };
-      return createMemberGuard(parts, {
-        reporter,
-        follower,
-        log,
-        openKey,
-        memberTable,
-        folder,
-        node,
-      });
+      return withInventory(
+        createMemberGuard(parts, {
+          reporter,
+          follower,
+          log,
+          openKey,
+          memberTable,
+          folder,
+          node,
+          createDriver: this.#machine.daemon?.createMemberDriver,
+          onReady: () => this.#machine.daemon?.onGuardReady?.(),
+        }),
+      );
     }
     const guard = new Guard({
       config,
@@ -552,12 +558,9 @@ export class GuardRun {
         maySign,
         publishFacts: this.#facts?.publish,
         startsWithoutKey: this.#ownKey?.isKeyless ?? (() => true),
-        ...(this.#ownKey && { readLaunch: this.#ownKey.readLaunch }),
-        unitUid: () => unit.uid(config.unit),
-        containerUid: () => unit.containerUid(),
+        ...this.#connectUnit(config, unit),
         state: node.state,
         clock: this.proc.clock,
-        systemctl: unit,
         isStopConfirmed: () => unit.isStopConfirmed(),
       });
     }
@@ -573,6 +576,19 @@ export class GuardRun {
       maySign,
       publishFacts: this.#facts?.publish,
     });
+  }
+
+  /** What a driver learns from the client's unit. */
+  #connectUnit(
+    config: GuardConfig,
+    unit: ValidatorUnit,
+  ): Pick<DriverOptions, 'readLaunch' | 'unitUid' | 'containerUid' | 'systemctl'> {
+    return {
+      ...(this.#ownKey && { readLaunch: this.#ownKey.readLaunch }),
+      unitUid: () => unit.uid(config.unit),
+      containerUid: () => unit.containerUid(),
+      systemctl: unit,
+    };
   }
 
   /** The state file, and the socket and RPC of the machine's CometBFT node. */

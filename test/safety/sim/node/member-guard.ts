@@ -3,10 +3,11 @@ import type { Table } from '../../../../adapters/aws/stores/items.ts';
 import { MemberStore } from '../../../../adapters/aws/stores/members.ts';
 import { TableCheck } from '../../../../adapters/aws/stores/table.ts';
 import { parseNode } from '../../../../chains/cometbft/config.ts';
-import {
-  CometbftMemberDriver,
-  type CometbftMemberOptions,
-} from '../../../../chains/cometbft/node/member-driver.ts';
+import { CometbftMemberDriver } from '../../../../chains/cometbft/node/member-driver.ts';
+import type {
+  MemberDriver,
+  MemberDriverOptions,
+} from '../../../../chains/interface/node/member-driver.ts';
 import type { Disk } from '../../../../chains/shared/signer/watermark-file.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config/config.ts';
@@ -39,19 +40,24 @@ export const createMemberTable = (
   });
 };
 
+export type CreateMemberDriver = (options: MemberDriverOptions) => MemberDriver;
+
+/** For a machine without a daemon. */
+const createCometbftDriver: CreateMemberDriver = ({ config, ...options }) =>
+  new CometbftMemberDriver({ ...options, config: { ...config, chain: parseNode(config.chain) } });
+
 export const createMemberGuard = (
   { config, clock, table }: MemberParts,
-  options: Pick<MemberGuardOptions, 'reporter' | 'follower' | 'log' | 'openKey'> & {
+  options: Pick<MemberGuardOptions, 'reporter' | 'follower' | 'log' | 'openKey' | 'onReady'> & {
     readonly memberTable: MemberTable;
     /** A real folder: the driver keeps the arbiter's write count there. */
     readonly folder: string;
-    readonly node: Pick<
-      CometbftMemberOptions,
-      'state' | 'dial' | 'fetchJson' | 'restart' | 'publishFacts'
-    >;
+    readonly createDriver: CreateMemberDriver | undefined;
+    /** How the driver reaches its machine and its client. */
+    readonly node: Omit<MemberDriverOptions, 'config' | 'clock' | 'maySign' | 'claim'>;
   },
 ): MemberGuard => {
-  const { memberTable, folder, node, ...ports } = options;
+  const { memberTable, folder, createDriver = createCometbftDriver, node, ...ports } = options;
   const arbiter = new ArbiterStore(table);
   const paths = { ...config.paths, stateDir: folder };
   return new MemberGuard({
@@ -60,9 +66,9 @@ export const createMemberGuard = (
     clock,
     readMember: (signal) => memberTable.read(signal),
     driver: (maySign) =>
-      new CometbftMemberDriver({
+      createDriver({
         ...node,
-        config: { ...config, paths, chain: parseNode(config.chain) },
+        config: { ...config, paths },
         clock,
         maySign: () => maySign() && memberTable.isCurrent(),
         claim: (claim, signal) => arbiter.claim(claim, signal),

@@ -142,6 +142,8 @@ export class BeaconChain implements Network {
   hasEmptySlots = false;
   #ticks: number;
   #isStalled = false;
+  /** Whether all clients see the same head throughout this slot. */
+  isAgreed: (slot: number) => boolean = () => false;
 
   constructor(mode: EthereumNode['mode'], firstSlot: number, keyCount: number) {
     const firstKeys = publicKeys.slice(0, keyCount);
@@ -208,8 +210,8 @@ export class BeaconChain implements Network {
       if (isFullNode?.()) continue;
       const attempt = `${process.pid} ${slot}`;
       if (process.stage !== 'running' || client.lastDone === attempt || isStalled?.()) continue;
-      // Each attempt sees another head.
-      const fill = `${index}${this.#ticks % ticksPerSlot}`;
+      // Otherwise each attempt sees another head.
+      const fill = this.isAgreed(slot) ? 'aa' : `${index}${this.#ticks % ticksPerSlot}`;
       const ownSlot = slot + (this.aheadSlots.get(client.site.name) ?? 0);
       const duty = {
         key: publicKeys[ownSlot % slotsPerEpoch] ?? '',
@@ -259,3 +261,14 @@ export const ethereum = (mode: EthereumNode['mode']): DriverModel => ({
       secrets.length - (hasCustomers ? customerKeys.later : 0),
     ),
 });
+
+const signer = ethereum('signer');
+
+/** Active-active members agree in every second slot, and for each key in every second epoch. */
+export const ethereumMembers: DriverModel = {
+  ...signer,
+  createNetwork: (...args) =>
+    Object.assign(signer.createNetwork(...args), {
+      isAgreed: (slot: number) => (slot + Math.floor(slot / slotsPerEpoch)) % 2 === 0,
+    }),
+};
