@@ -26,6 +26,7 @@ import { createCommandRunner } from './machine/programs.ts';
 import { findSigningFault, withSigningFault } from './machine/signing-fault.ts';
 import type { ServiceNotify } from './machine/systemd-notify.ts';
 import { readIdentityFile } from './config/identity-file.ts';
+import { recordMembership } from './state/member-file.ts';
 import { persistTerm } from './state/term-file.ts';
 import { stopUnguarded } from './unit/unit-host.ts';
 import { setStartLock } from '../adapters/os/start-lock.ts';
@@ -141,6 +142,7 @@ const createMemberGuard = (
   const { caller, table, follower, state, watchdog, reporter, memberTable, withClientWatch, unit } =
     parts;
   const arbiter = new ArbiterStore(table);
+  const openKey = createMemberKeyOpener({ config, keys: follower, publicKey, caller });
   const guard = new MemberGuard({
     config,
     clock: systemClock,
@@ -164,7 +166,10 @@ const createMemberGuard = (
       }),
     readMember: (signal) => memberTable.read(signal),
     follower,
-    openKey: createMemberKeyOpener({ config, keys: follower, publicKey, caller }),
+    openKey: (member, signal) => {
+      recordMembership(config.paths.stateDir);
+      return openKey(member, signal);
+    },
     onCycle: (loop) => {
       watchdog.beat(loop);
     },

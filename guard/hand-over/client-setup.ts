@@ -1,5 +1,5 @@
 import type { ChainConfig } from '../../core/config/config.ts';
-import type { Lease } from '../../core/safety/lease.ts';
+import type { Enrolment } from './enrolment.ts';
 import type { Inventory } from './inventory.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
 import type { HandOverRecord } from './record.ts';
@@ -7,7 +7,7 @@ import type { HandOverRecord } from './record.ts';
 export interface WayBackInput {
   readonly inventory: Inventory;
   readonly record: HandOverRecord;
-  readonly lease: Lease | undefined;
+  readonly enrolment: Enrolment | undefined;
   readonly options: HandOptions;
 }
 

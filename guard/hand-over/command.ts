@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { ArbiterStore } from '../../adapters/aws/stores/arbiter.ts';
 import type { Table } from '../../adapters/aws/stores/items.ts';
 import { LeaseStore } from '../../adapters/aws/stores/lease.ts';
 import { createRecords } from '../../adapters/aws/stores/records.ts';
@@ -71,6 +72,10 @@ const createMachine = (config: GuardConfig): NodeMachine => {
     run: runCommand,
     findUid: async (user) => (await findUser(user))?.uid ?? null,
     readLease: () => new LeaseStore(getTable()).read(validator, systemClock.timeout(readMs)),
+    readLane: (lane) =>
+      new ArbiterStore(getTable()).read(validator, systemClock.timeout(readMs), lane),
+    reserveLane: (request) =>
+      new ArbiterStore(getTable()).reserve(request, systemClock.timeout(readMs)),
     readReport: () =>
       createRecords(getTable()).readReport(validator, node, systemClock.timeout(readMs)),
     readIdentity: () => createRecords(getTable()).readIdentity(config, systemClock.timeout(readMs)),
@@ -120,16 +125,19 @@ const namePlaces = async (machine: NodeMachine, options: HandOptions): Promise<v
   print(describeInventory(machine.config, inventory));
 };
 
+/** For an action that has no credentials, and runs only while the table has nothing to show. */
+const beforeEnrolment: Partial<NodeMachine> = {
+  readLease: async () => undefined,
+  readLane: async () => undefined,
+  readIdentity: async () => undefined,
+  findKmsFailure: async () => null,
+};
+
 const actions: Readonly<
   Record<string, (machine: NodeMachine, options: HandOptions) => Promise<unknown>>
 > = {
   over: handOver,
-  // Before the enrolment there is no lease, and this action has no credentials.
-  'check-over': (machine, options) =>
-    planHandOver(
-      { ...machine, readLease: async () => undefined, findKmsFailure: async () => null },
-      options,
-    ),
+  'check-over': (machine, options) => planHandOver({ ...machine, ...beforeEnrolment }, options),
   back: handBack,
   standby: setUpStandby,
   release: releaseStandby,

@@ -5,13 +5,17 @@ import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { BatonError } from '../../core/errors.ts';
 import { pluralize } from '../../core/format.ts';
 import { getGuardUnit } from '../../core/guard/installed-facts.ts';
-import { isEnded, type Lease } from '../../core/safety/lease.ts';
 import { getHandover } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, maxWatermark } from '../../core/safety/watermark.ts';
-import { readHighestTerm } from '../state/term-file.ts';
 import { getClientSetup } from './client-setups.ts';
 import { listKeyDifferences, withPublishedKeys } from './current-keys.ts';
+import {
+  findEnrolmentOnDisk,
+  getLeavingGuide,
+  readEnrolment,
+  type Enrolment,
+} from './enrolment.ts';
 import { closeRecord, restoreFiles } from './files.ts';
 import { ownSetupFile, rememberOwnSetup, takeInventory, type Inventory } from './inventory.ts';
 import {
@@ -32,56 +36,49 @@ import { restoreSettings } from './settings.ts';
 /**
  * `install.sh --hand-back`: the validator on this node signs with a plain key file again.
  *
- *     check ──▶ stop ──▶ report OwnKey ──▶ read the lease again ──▶ restore ──▶ start
+ *     check ──▶ reserve ──▶ stop ──▶ report OwnKey ──▶ check again ──▶ restore ──▶ start
  *
- * The node first publishes that it has its own key, and then reads the lease. Baton does the
- * reverse: it writes the lease, and releases no key while a node reports OwnKey. So at least one
- * of them sees the other. Only the holder may hand back, and an enrolment may name no other holder
- * than the node that kept the key, so two machines cannot both do it.
+ * The node first publishes that it has its own key, and then reads the lease or the arbiter. Baton
+ * does the reverse: it writes that item, and releases no key while a node reports OwnKey. So at
+ * least one of them sees the other. Two machines cannot both hand back: before the enrolment only
+ * the node that kept the key can, and afterwards only the one that enrolment.ts allows.
  */
 
 const pollMs = durationMs(500);
 const maxPolls = 120;
 
-/** @returns why this node may not sign on its own, or null. */
-const checkLease = ({ config }: NodeMachine, lease: Lease | undefined): BatonError | null => {
-  const { validator, node, paths } = config;
-  if (lease === undefined) {
-    const term = readHighestTerm(paths.stateDir);
-    if (term > 0) {
-      return refuse(
-        `this node has seen term ${term}, but the table has no lease, so another node may hold the key`,
-        'If the table was replaced, follow docs/runbooks/TableUnsafe.md. Otherwise go back by hand: docs/operations/keys.md#leave-baton.',
-      );
-    }
-    const record = readRecord(paths.stateDir);
-    if (record?.wasGuarded === true) {
-      return refuse(
-        'this node did not sign with the key file that the hand-over found',
-        'Run this on the machine that did, or go back by hand: docs/operations/keys.md#leave-baton.',
-      );
-    }
-    if (record && getHandOverRules(config.chain).keepsOwnKeys?.(config)) return null;
-    // With the marker, the hand-over was interrupted.
-    return isReversible(record) || readMarker(paths.stateDir) !== null
-      ? null
-      : refuse(
-          'no hand-over has kept a key on this node',
-          'Run this on the machine that signed before the hand-over.',
-        );
-  }
-  if (!isEnded(lease)) {
+/** For a table without a lease or an arbiter. */
+const checkUnenrolled = (machine: NodeMachine): BatonError | null => {
+  const { config } = machine;
+  const { stateDir } = config.paths;
+  const byHand = `go back by hand: ${getLeavingGuide(machine)}.`;
+  const trace = findEnrolmentOnDisk(machine);
+  if (trace !== null) {
     return refuse(
-      `the lease of ${validator} can still give the key to a node (term ${lease.term}, ${lease.phase})`,
-      `End it, which stops the signing: baton retire ${validator} --stop`,
+      `${trace}, but the table has no ${config.custody === 'gate' ? 'arbiter' : 'lease'}, so another node may hold the key`,
+      `If the table was replaced, follow docs/runbooks/TableUnsafe.md. Otherwise ${byHand}`,
     );
   }
-  if (lease.holder === node) return null;
-  return refuse(
-    `${lease.holder} held the key last, and only that node may take it back`,
-    'Run this there. If that machine is lost, follow docs/operations/keys.md#leave-baton.',
-  );
+  const record = readRecord(stateDir);
+  if (record?.wasGuarded === true) {
+    return refuse(
+      'this node did not sign with the key file that the hand-over found',
+      `Run this on the machine that did, or ${byHand}`,
+    );
+  }
+  if (record && getHandOverRules(config.chain).keepsOwnKeys?.(config)) return null;
+  // With the marker, the hand-over was interrupted.
+  return isReversible(record) || readMarker(stateDir) !== null
+    ? null
+    : refuse(
+        'no hand-over has kept a key on this node',
+        'Run this on the machine that signed before the hand-over.',
+      );
 };
+
+/** @returns why this node may not sign on its own, or null. */
+const findRefusal = (machine: NodeMachine, enrolment: Enrolment | undefined): BatonError | null =>
+  enrolment ? enrolment.refusal : checkUnenrolled(machine);
 
 const waitForOwnKeyReport = async (machine: NodeMachine, before?: string): Promise<void> => {
   for (let poll = 0; poll < maxPolls; poll += 1) {
@@ -94,8 +91,8 @@ const waitForOwnKeyReport = async (machine: NodeMachine, before?: string): Promi
   });
 };
 
-/** Takes the guard out of service, and confirms that no lease came in between. */
-const leaveLease = async (machine: NodeMachine): Promise<void> => {
+/** Takes the guard out of service, and confirms that no enrolment or move came in between. */
+const leaveService = async (machine: NodeMachine): Promise<void> => {
   const { config, systemctl } = machine;
   const { stateDir } = config.paths;
   const guard = getGuardUnit(config);
@@ -105,7 +102,7 @@ const leaveLease = async (machine: NodeMachine): Promise<void> => {
   writeMarker(stateDir, 'handed-back');
   await systemctl('start', guard);
   await waitForOwnKeyReport(machine, before);
-  const refusal = checkLease(machine, await machine.readLease());
+  const refusal = findRefusal(machine, await readEnrolment(machine));
   if (refusal === null) return;
   // After an interrupted run the key may already be back, so only a hand-over may undo that.
   if (hadMarker) throw refusal;
@@ -132,14 +129,15 @@ const withoutSignState: Pick<StateTransfer, 'checkWayBack' | 'restore'> = {
 const describeWayBack = async (
   machine: NodeMachine,
   record: HandOverRecord,
-  lease: Lease | undefined,
+  enrolment: Enrolment | undefined,
 ): Promise<WayBack> => {
+  const lease = enrolment?.lease;
   // An exported file may be old, and a holder that never opened has not stored its lease's floor.
-  const known = [lease?.watermark ?? null, lease?.evidence?.watermark ?? null];
+  const known = [lease?.watermark ?? null, enrolment?.lastDuty ?? null];
   return {
     planned: record.plan?.state,
     handover: lease && getHandover(await machine.readReport(), lease),
-    wasEnrolled: lease !== undefined,
+    wasEnrolled: enrolment !== undefined,
     signed: known.reduce(maxWatermark, readGuardWatermark(machine)),
   };
 };
@@ -170,10 +168,10 @@ const describeMissingKey = ({ files: [first] }: HandOverRecord): string => {
 /** @returns what is left for the operator, and whether the validator was started. */
 const giveKeyBack = async (
   installed: NodeMachine,
-  lease: Lease | undefined,
+  enrolment: Enrolment | undefined,
   options: HandOptions,
 ): Promise<{ instructions: string[]; isStarted: boolean }> => {
-  const machine = lease ? await withPublishedKeys(installed) : installed;
+  const machine = enrolment ? await withPublishedKeys(installed) : installed;
   const { config, systemctl, print } = machine;
   const { stateDir } = config.paths;
   const rules = getHandOverRules(config.chain);
@@ -181,23 +179,24 @@ const giveKeyBack = async (
   const record = readRecord(stateDir) ?? { wasRunning: true, wasEnabled: true, files: [] };
   const inspect = (): Promise<Inventory> => takeInventory(machine, { home: options.home });
   const inventory = await inspect();
-  const wayBack = await describeWayBack(machine, record, lease);
+  const wayBack = await describeWayBack(machine, record, enrolment);
   await transfer.checkWayBack(toTransferContext(machine, inventory, options.state), wayBack);
-  const input = { inventory, record, lease, options };
+  const input = { inventory, record, enrolment, options };
   const plan = await getClientSetup(config).planWayBack(machine, input);
-  const wasKeyless = !lease && record.plan?.paths.length === 0 && !isReversible(record);
+  const wasKeyless = !enrolment && record.plan?.paths.length === 0 && !isReversible(record);
   const needsNoKeyFile =
     wasKeyless || record.hadSigner || !!record.signerAddress || rules.keepsOwnKeys?.(config);
+  await enrolment?.reserve();
 
   const instructions: string[] = [];
   let isStarted = false;
   const stop = async (): Promise<void> => {
     writeRecord(stateDir, record);
-    await leaveLease(machine);
+    await leaveService(machine);
     // The guard has imported the keys of its last term.
-    if (lease) rules.removeGuardKeys?.(installed.config);
+    if (enrolment) rules.removeGuardKeys?.(installed.config);
     // Until its sign state is back, a reboot must not start the client.
-    if (lease && record.wasEnabled) await setEnabled(machine, false);
+    if (enrolment && record.wasEnabled) await setEnabled(machine, false);
   };
   const restoreOwnSettings = async (): Promise<void> => {
     for (const line of restoreSettings(stateDir, record.settings ?? [])) print(line);
@@ -218,7 +217,7 @@ const giveKeyBack = async (
   };
   const finish = async (): Promise<void> => {
     const restored = await inspect();
-    const differences = lease ? await listKeyDifferences(restored, record) : [];
+    const differences = enrolment ? await listKeyDifferences(restored, record) : [];
     for (const { cause, fix } of differences) {
       instructions.push(`It stays stopped, because ${cause}. ${fix}`);
     }
@@ -228,7 +227,7 @@ const giveKeyBack = async (
     }
     const canStart = instructions.length === 0;
     if (canStart && record.wasEnabled) await setEnabled(machine, true);
-    isStarted = canStart && (record.wasRunning || lease !== undefined);
+    isStarted = canStart && (record.wasRunning || enrolment !== undefined);
     if (isStarted) await startWithCompanions(machine);
     ownSetupFile.remove(stateDir);
     closeRecord(stateDir, record);
@@ -237,7 +236,7 @@ const giveKeyBack = async (
     else if (canStart) await rememberOwnSetup(machine, await inspect());
   };
   await runSteps(machine, [
-    [`Stopping ${config.unit}, and leaving the lease`, stop],
+    [`Stopping ${config.unit}, and taking its guard out of service`, stop],
     ['Restoring the settings', restoreOwnSettings],
     ['Restoring the sign state', restoreState],
     ['Restoring the key', restoreKey],
@@ -255,19 +254,11 @@ export const handBack = async (machine: NodeMachine, options: HandOptions): Prom
     print(`${unit} is not handed over. There is nothing to hand back.`);
     return;
   }
-  // A node whose first hand-over is unfinished has never been a member, and only gets back what it had.
-  const isUnfinished = record?.plan?.isFinished === false && record.plan.isFirst;
-  if (config.custody === 'gate' && !isUnfinished) {
-    throw refuse(
-      'with custody gate no lease shows who signs',
-      'Follow docs/operations/keys.md#leave-baton.',
-    );
-  }
-  const lease = await machine.readLease();
-  const refusal = checkLease(machine, lease);
+  const enrolment = await readEnrolment(machine);
+  const refusal = findRefusal(machine, enrolment);
   if (refusal) throw refusal;
   await unmask(machine);
-  const { instructions, isStarted } = await giveKeyBack(machine, lease, options);
+  const { instructions, isStarted } = await giveKeyBack(machine, enrolment, options);
   print(
     `Handed back: ${unit} no longer depends on its guard${isStarted ? ', and is starting' : ''}.`,
   );
@@ -278,5 +269,5 @@ export const handBack = async (machine: NodeMachine, options: HandOptions): Prom
       `The guard no longer starts its companions: sudo systemctl enable --now ${companions.join(' ')}`,
     );
   }
-  if (lease) print(`Next: baton node remove --all --validator ${validator}`);
+  if (enrolment) print(`Next: baton node remove --all --validator ${validator}`);
 };

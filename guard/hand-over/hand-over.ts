@@ -8,11 +8,11 @@ import { BatonError } from '../../core/errors.ts';
 import { dropPeriod } from '../../core/format.ts';
 import { getGuardUnit } from '../../core/guard/installed-facts.ts';
 import { enrolmentAdvice, formatInstallerCommand } from '../../core/guard/key-files.ts';
-import { isEnded } from '../../core/safety/lease.ts';
 import { explainUnsupported } from '../../core/guard/unsupported-setups.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { isGuardSigner } from '../config/config.ts';
 import { getClientSetup } from './client-setups.ts';
+import { readEnrolment } from './enrolment.ts';
 import { keepFiles, listPathsToMove, listUnmovedPaths, requireMovable } from './files.ts';
 import {
   listSettingsFiles,
@@ -334,24 +334,25 @@ export const planHandOver = async (
   const { config } = machine;
   await requireReady(machine, readRecord(config.paths.stateDir) !== null);
   // The guard will need the table to get the key.
-  const lease = await machine.readLease();
+  const enrolment = await readEnrolment(machine);
+  const isHolder = enrolment?.lease?.holder === config.node;
   requireNamedPaths(machine, options);
   await machine.systemctl('daemon-reload');
   const inventory = await takeInventory(machine, options);
   requireSupported(machine, inventory);
   const search = await findCopies(config, inventory, machine.clock.timeout(searchLimitMs));
   // Before the enrolment, a node cannot know that it is a standby.
-  if (!lease || lease.holder === config.node) {
+  if (!enrolment || isHolder) {
     await requireRightClient(machine, {
       ...search,
       inventory,
       hasStateFile: options.state !== undefined,
     });
   }
-  const isEnrolled = lease !== undefined && !isEnded(lease);
+  const isEnrolled = enrolment?.hasEnded === false;
   const takeKey = await planTakingKey(machine, inventory, options);
   // Nothing may keep a standby from giving up a key of its own.
-  if (!isEnrolled || lease.holder === config.node) await checkFirstRun(machine, inventory);
+  if (!isEnrolled || isHolder) await checkFirstRun(machine, inventory);
   return { search, isEnrolled, takeKey };
 };
 

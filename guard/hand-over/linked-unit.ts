@@ -46,12 +46,12 @@ export const createLinkedSetup = (link: SignerLink): ClientSetup => {
       );
     },
 
-    planWayBack: async (machine, { inventory, record, lease, options }) => {
+    planWayBack: async (machine, { inventory, record, enrolment, options }) => {
       const { validator, paths } = machine.config;
-      const last = maxWatermark(readGuardWatermark(machine), lease?.evidence?.watermark ?? null);
+      const last = maxWatermark(readGuardWatermark(machine), enrolment?.lastDuty ?? null);
       const disconnect = await link.planWayBack(toLinkContext(machine, inventory), {
         validator,
-        wasEnrolled: lease !== undefined,
+        wasEnrolled: enrolment !== undefined,
         signerAddress: record.signerAddress ?? '',
         wasKeyless: record.plan?.paths.length === 0,
         takenFiles: record.files,

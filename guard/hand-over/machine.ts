@@ -8,12 +8,14 @@ import {
   rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import type { ReserveRequest } from '../../adapters/aws/stores/arbiter.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import type { RunProgram } from '../../chains/shared/node/node.ts';
 import type { TransferContext } from '../../chains/interface/node/transfer.ts';
 import { StateFile } from '../../chains/shared/signer/watermark-file.ts';
 import { getGuardUnit } from '../../core/guard/installed-facts.ts';
+import type { Arbiter, ArbiterOutcome, Lane, UnknownOutcome } from '../../core/safety/arbiter.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Identity } from '../../core/safety/term-keys.ts';
@@ -33,6 +35,9 @@ export interface NodeMachine extends InventoryHost {
   readonly findUid: (user: string) => Promise<number | null>;
   /** A consistent read. */
   readonly readLease: () => Promise<Lease | undefined>;
+  /** A consistent read of one item of the arbiter. Only Ethereum's lanes have names. */
+  readonly readLane: (lane: Lane | undefined) => Promise<Arbiter | undefined>;
+  readonly reserveLane: (request: ReserveRequest) => Promise<ArbiterOutcome | UnknownOutcome>;
   readonly readReport: () => Promise<NodeReport | undefined>;
   /** What `baton apply` has published for this node. */
   readonly readIdentity: () => Promise<Identity | undefined>;

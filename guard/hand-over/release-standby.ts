@@ -4,6 +4,8 @@ import { getChain } from '../../chains/registries/chains.ts';
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getGuardUnit } from '../../core/guard/installed-facts.ts';
+import { wasMember } from '../state/member-file.ts';
+import { readEnrolment } from './enrolment.ts';
 import { closeRecord } from './files.ts';
 import { takeInventory, type Inventory } from './inventory.ts';
 import { searchKeyFiles } from './key-search.ts';
@@ -20,10 +22,11 @@ const mayHaveKey = (reason: string): BatonError =>
     fix: 'No action is needed. The installer stops and masks the unit instead.',
   });
 
-/** A guard records each term on its disk before it uses the key. */
-const requireNoTerm = ({ config }: NodeMachine): void => {
-  if (existsSync(join(config.paths.stateDir, 'term')))
-    throw mayHaveKey('this node has seen a term');
+/** A guard records each term or membership on its disk before it uses the key. */
+const requireNeverUsed = ({ config }: NodeMachine): void => {
+  const { stateDir } = config.paths;
+  if (existsSync(join(stateDir, 'term'))) throw mayHaveKey('this node has seen a term');
+  if (wasMember(stateDir)) throw mayHaveKey('this node has been a member');
 };
 
 const requireKeyless = async (
@@ -31,9 +34,7 @@ const requireKeyless = async (
   record: HandOverRecord | null,
 ): Promise<Inventory> => {
   const { config } = machine;
-  requireNoTerm(machine);
-  if (config.custody === 'gate')
-    throw mayHaveKey('with custody gate no lease shows who had the key');
+  requireNeverUsed(machine);
   if (record && (record.files.length > 0 || isReversible(record))) {
     throw mayHaveKey('this node had a signer of its own before its hand-over');
   }
@@ -49,7 +50,7 @@ const requireKeyless = async (
     ? signer !== null && (record !== null || signer === '')
     : record !== null || getChain({ id: config.validator, chain: config.chain }).standbyRuns;
   if (!isKnown) throw mayHaveKey('its settings from before the guard are not known');
-  if (await machine.readLease()) throw mayHaveKey(`${config.validator} has been enrolled`);
+  if (await readEnrolment(machine)) throw mayHaveKey(`${config.validator} has been enrolled`);
   return inventory;
 };
 
@@ -60,7 +61,7 @@ export const releaseStandby = async (machine: NodeMachine): Promise<void> => {
   const { context } = await requireKeyless(machine, record);
   await systemctl('stop', getGuardUnit(config));
   // An enrolment may have come in between.
-  requireNoTerm(machine);
+  requireNeverUsed(machine);
   // While the drop-ins are there, so that systemd removes the socket's folder that it created.
   if (record) await systemctl('stop', unit);
   if (record) getHandOverRules(config.chain).signerLink?.disconnect(context);

@@ -20,7 +20,7 @@ import {
   type RaiseRequest,
   type UnknownOutcome,
 } from '../../../core/safety/arbiter.ts';
-import type { ValidatorId } from '../../../core/safety/ids.ts';
+import type { AttemptId, ValidatorId } from '../../../core/safety/ids.ts';
 import { watermark, type Watermark } from '../../../core/safety/watermark.ts';
 import type { Item } from './batch.ts';
 import { fromItem, itemKeys, readParsed, toItem, type Table } from './items.ts';
@@ -29,10 +29,11 @@ import { withSignal } from '../signal.ts';
 /**
  * The arbiter in DynamoDB. Every change is one conditional UpdateItem of one item:
  *
- *     open    requires that there is no item
- *     claim   requires an open arbiter whose watermark is below the duty
- *     raise   requires an open arbiter at the version that was read
- *     close   requires an open arbiter
+ *     open     requires that there is no item
+ *     claim    requires an open arbiter whose watermark is below the duty
+ *     raise    requires an open arbiter at the version that was read
+ *     close    requires an open arbiter
+ *     reserve  requires a closed arbiter at the version that was read
  *
  *     accepted ──▶ done, won
  *     refused ──▶ resolved by core/safety/arbiter.ts from the stored item (ALL_OLD)
@@ -178,6 +179,29 @@ export const compileClosing = (
     table,
   );
 
+export interface ReserveRequest extends ArbiterKey {
+  /** Names the node. Nothing else writes to a closed arbiter, so it stays. */
+  readonly attempt: AttemptId;
+  readonly version: number;
+}
+
+const compileReserving = (
+  { validator, lane, attempt, version }: ReserveRequest,
+  table: string,
+): UpdateItemCommandInput =>
+  compile(
+    {
+      key: { validator, lane },
+      set: { attempt },
+      condition: {
+        text: '#phase = :closed AND #version = :seen',
+        names: ['phase'],
+        values: { closed: 'closed', seen: version },
+      },
+    },
+    table,
+  );
+
 // An unreadable arbiter stops every signer, so values are validated before they are written.
 const asDefect = (what: string) => ({
   what,
@@ -276,6 +300,21 @@ export class ArbiterStore {
       };
     }
     return { outcome: 'done', item: response.item, earlier: false };
+  }
+
+  /**
+   * Records in a closed arbiter which node takes the key back. Never throws: an error is `unknown`.
+   */
+  async reserve(
+    request: ReserveRequest,
+    signal?: AbortSignal,
+  ): Promise<ArbiterOutcome | UnknownOutcome> {
+    const write = () => compileReserving(request, this.#table.table);
+    const response = await this.#send(request, write, signal);
+    if ('outcome' in response) return response;
+    return response.accepted
+      ? { outcome: 'done', item: response.item, earlier: false }
+      : { outcome: 'refused', found: response.item };
   }
 
   async #send(

@@ -11,6 +11,7 @@ import {
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import type { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { findNodeHome } from '../../../chains/cometbft/node/node-home.ts';
 import type { Invocation } from '../../../chains/interface/node/launch.ts';
@@ -42,6 +43,8 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
   const readCommand = (): Invocation => makeInvocation(read(unitFile), { userHome: dir });
   const state = {
     lease: undefined as Lease | undefined,
+    /** For custody gate. */
+    arbiter: undefined as ArbiterStore | undefined,
     published: undefined as Identity | undefined,
     /** False for a node whose signer is overridden where Baton does not look. */
     readsSettings: true,
@@ -141,6 +144,9 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
       }),
     findUid: async () => 0,
     readLease: async () => state.lease,
+    readLane: async (lane) => state.arbiter?.read(config.validator, undefined, lane),
+    reserveLane: async (request) =>
+      state.arbiter?.reserve(request) ?? { outcome: 'refused', found: undefined },
     readIdentity: async () => state.published,
     readReport: async () =>
       makeReport({
@@ -177,9 +183,9 @@ export const openFakeMachine = (config: GuardConfig, dir: string) => {
 };
 
 /** A prepared node without any files. */
-export const createFakeMachine = (getChain: (dir: string) => object) => {
+export const createFakeMachine = (getChain: (dir: string) => object, settings: object = {}) => {
   const dir = tempDirForTest('hand-over-');
   const paths = { keyDir: join(dir, 'keys'), stateDir: join(dir, 'state') };
   writeMarker(paths.stateDir, 'found');
-  return openFakeMachine(makeGuardConfig({ paths, chain: getChain(dir) }), dir);
+  return openFakeMachine(makeGuardConfig({ paths, chain: getChain(dir), ...settings }), dir);
 };
