@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs, upgrades or removes the guard of one validator on this node. It never starts signing: a
-# node holds no key until the lease names it.
+# node holds no key until the lease names it, or it is made an active-active member.
 # A validator that may have its own key is left alone until --hand-over (guard/hand-over/). After
 # that it starts only under its guard, and keeps running through an upgrade (systemd/after-guard.sh).
 # The new guard decides what happens to the validator, and writes the unit files (guard/install/).
@@ -30,7 +30,7 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --keep-running     leave a running validator alone until --hand-over. Otherwise a first installation stops it, except on CometBFT
   --stop             stop a validator that was left alone, and bind it to its guard now
   --hand-over        stop the validator, move its key aside, and make it sign only through its guard
-  --hand-back        make it sign with a plain key file again; refused while a lease can give the key to a node
+  --hand-back        make it sign with a plain key file again; refused until the lease has ended, or the arbiter is closed
   --state FILE       the sign state of tmkms or horcrux, an EIP-3076 export, or the output of baton export-state
   --home DIR         the client's home or data folder, if its unit does not show it
   --sums SHA256      the checksum of SHA256SUMS, as `npm run bundle:guard` printed it
@@ -118,6 +118,7 @@ umask 022
 show() { systemctl show -p "$2" --value "$1" 2>/dev/null; }
 is_down() { case "$(show "$1" ActiveState)" in inactive | failed) return 0 ;; *) return 1 ;; esac; }
 read_release() { if [ -L "$home/$1" ]; then readlink "$home/$1"; fi; }
+is_active_active() { grep -Eqs '"custody": *"gate"' "/etc/baton/$validator.json"; }
 sum_of() { sha256sum <"$1" | cut -d ' ' -f 1; }
 
 # Replaces a file atomically.
@@ -307,6 +308,9 @@ read_kind() { # RELEASE
 }
 
 require_unmasked() {
+  if [ ! -e "$home/current" ] && [ "$(show "$unit" LoadState)" = masked ]; then
+    fail "$unit is masked, as it is after the removal of a guard. To use this machine again, see docs/operations/keys.md#reuse-a-machine" 4
+  fi
   for entry in "$unit" "$guard"; do
     case "$entry:$(show "$entry" LoadState)" in
       *:masked) fail "$entry is masked: this node is fenced. Wait until Baton has made it a standby again (baton status $validator)" 4 ;;
@@ -474,7 +478,11 @@ if [ "$act" = uninstall ]; then
   is_down "$unit" || fail "$unit did not stop, so its guard was not removed" 3
   held=unknown
   program="$home/current/run"
-  if [ -x "$program" ]; then held=$("$program" --held-here "/etc/baton/$validator.json" 2>/dev/null) || held=unknown; fi
+  if is_active_active; then
+    held=member
+  elif [ -x "$program" ]; then
+    held=$("$program" --held-here "/etc/baton/$validator.json" 2>/dev/null) || held=unknown
+  fi
   # Its command is about to be deleted, so the companions are stopped below instead.
   if [ -e "$companions_file" ]; then
     rm -f "$companions_file"
@@ -493,6 +501,7 @@ if [ "$act" = uninstall ]; then
   systemctl daemon-reload
   log "Removed the guard of $validator. $unit is stopped and masked."
   case "$held" in
+    member) log "If other members have the key, they keep signing. Next: baton status $validator" ;;
     no) log 'The lease names another node.' ;;
     yes) log "The lease names this node, so nobody signs now. Next: baton failover $validator" ;;
     *) log "The lease could not be read. If it names this node, nobody signs now. Next: baton status $validator" ;;
@@ -721,9 +730,11 @@ roll_back() { # REASON
   fi
   stop_for "$release" "$replaced" || true
   # Even a guard that cannot open its term can give it up, which a failover needs.
-  outlook='and resumes when it has read the lease'
+  outlook='and resumes when it has read the table'
+  remedy="install again or run: baton failover $validator"
+  ! is_active_active || remedy='install again'
   check_release "$home/$replaced" "$home/$replaced/installed/guard.json" >&2 ||
-    outlook="but may be unable to open the present term. If baton status $validator shows that, install again or run: baton failover $validator"
+    outlook="but may be unable to open the present term. If baton status $validator shows that, $remedy"
   log "$replaced $replaced" >"$switch_file"
   switch_to "$replaced"
   start_guard || fail "the previous release ($replaced) does not start either; $unit stays down. See: journalctl -u $guard" 3
@@ -758,5 +769,6 @@ if [ -e "$marker" ]; then
   exit 0
 fi
 [ ! -e "$state_dir/start-blocked" ] || log "Warning: $unit has its own key, so it stays stopped until: $hand_over"
-log "The guard of $validator runs (release $release) and holds no key until the lease names this node."
+if is_active_active; then condition='this node is a member'; else condition='the lease names this node'; fi
+log "The guard of $validator runs (release $release) and holds no key until $condition."
 log "Next: baton status $validator"

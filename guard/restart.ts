@@ -8,7 +8,7 @@ import type { GuardConfig } from './config/config.ts';
  */
 
 export interface RestartOptions {
-  readonly config: Pick<GuardConfig, 'validator' | 'chain'>;
+  readonly config: Pick<GuardConfig, 'validator' | 'chain' | 'custody'>;
   /** The option's value, not yet validated. */
   readonly how: string;
   readonly driver: Pick<Driver, 'restartQuietly' | 'cancelRestart'>;
@@ -22,7 +22,10 @@ export const restart = async (
   { config, how, driver }: RestartOptions,
   signal: AbortSignal,
 ): Promise<string> => {
-  const fix = `baton switchover ${config.validator}, then restart it as a standby.`;
+  const fix =
+    config.custody === 'gate'
+      ? `Restart it while another member signs: baton status ${config.validator}`
+      : `baton switchover ${config.validator}, then restart it as a standby.`;
   if (how !== 'quietly' && how !== 'cancel') {
     throw new BatonError(
       'GuardRefused',

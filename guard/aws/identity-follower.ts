@@ -89,8 +89,13 @@ export class IdentityFollower {
     if (this.#next) throw new NotReadyError('Starting', 'the guard restarts with a new identity.');
     if (stored) return keys.openAll(request, stored, signal);
     if (!released.sealed.box.startsWith(hashPrefix)) return keys.open(request, signal);
+    const { node, custody } = config;
+    const renewal =
+      custody === 'gate'
+        ? `baton gate remove ${validator} ${node}, and baton gate add ${validator} ${node}`
+        : `baton failover ${validator}`;
     throw new BatonError('KeyMissing', `the keys of term ${released.term} cannot be read`, {
-      fix: `Check the policy of this node's role, then: baton failover ${validator}`,
+      fix: `Check the policy of this node's role, then: ${renewal}`,
     });
   }
 

@@ -49,7 +49,7 @@ const findUnitConflict = ({ validator, unit }: NewGuard, guards: Files): Conflic
   if (owner !== undefined) {
     return {
       code: 'UnitTaken',
-      message: `${unit} belongs to the guard of another validator: ${owner}`,
+      message: `${unit} belongs to the guard of another validator: ${owner}. If you have removed that guard, see docs/operations/keys.md#reuse-a-machine`,
     };
   }
   const installedUnit = readUnit(guards.get(ownFile));
