@@ -4,6 +4,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { describeFacts, stoppedClientWarning } from '../../../core/approvals/attestation.ts';
 import { isPlaceholder, minStatementLength } from '../../../core/approvals/statement.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
+import type { Lease } from '../../../core/safety/lease.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { readLastLane } from '../../operations/arbiter-lanes.ts';
 import {
@@ -18,11 +19,13 @@ import { endLease, needsFenceCommand, type EndOptions } from '../../operations/r
 import type { CommandResult } from '../../io/output.ts';
 import type { retireJson } from './json.ts';
 
+const leavingGuide = 'docs/advanced.md#leave-active-active';
+
 const requireAtRest = async (context: Context, config: ValidatorConfig): Promise<void> => {
   const { id } = config;
   if (config.custody === 'gate' && (await readLastLane(context, config))?.phase === 'open') {
-    throw new BatonError('StillInUse', `the arbiter of ${id} is open`, {
-      fix: `baton gate close ${id}`,
+    throw new BatonError('StillInUse', `the arbiter of ${id} is open, so its members can sign`, {
+      fix: `To leave Baton, first read ${leavingGuide}. Then end all signing for good with: baton gate close ${id}`,
     });
   }
   const lease = await context.lease.read(id);
@@ -60,6 +63,7 @@ const writeRetirement = async (
   context: Context,
   { config, hash }: { readonly config: ValidatorConfig; readonly hash: string },
 ): Promise<Retirement> => {
+  // Again, because the operator may have taken a while to confirm.
   await requireAtRest(context, config);
   const retired = { config, by: await context.whoAmI(), atMs: context.clock.epochMs() };
   if (await context.records.past.retire(retired, hash)) return retired;
@@ -104,6 +108,38 @@ const retireMonitored = async (
   };
 };
 
+const describeRetired = (
+  { id, custody }: ValidatorConfig,
+  ended: Lease | undefined,
+): Omit<CommandResult<typeof retireJson>, 'json'> => {
+  const removeNodes = `baton node remove --all --validator ${id}`;
+  const cleanUp =
+    'Then take it out of validators.yaml, and close any page about it that is still open.';
+  const adviseHandBack = (guide: string) => ({
+    action: `To sign with a plain key file again, export the state and run the hand-back (${guide}).`,
+    after: [
+      `Remove the nodes last, because the hand-back needs their installer: ${removeNodes}`,
+      cleanUp,
+    ],
+  });
+  if (custody === 'gate') {
+    return {
+      lines: [`${id} is retired, and no member can sign for it.`],
+      next: adviseHandBack(leavingGuide),
+    };
+  }
+  if (ended) {
+    return {
+      lines: [`${id} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`],
+      next: adviseHandBack('docs/operations/keys.md#back-to-a-plain-key-file'),
+    };
+  }
+  return {
+    lines: [`${id} is retired. A node that signs for it keeps signing until you remove that node.`],
+    next: { action: removeNodes, after: [cleanUp] },
+  };
+};
+
 /**
  * `baton retire`: takes a validator out of the fleet. Its lease and sealed key stay, so that no
  * term is reused and no key is lost.
@@ -128,7 +164,7 @@ export const retire = async (
     return requireYes(
       context,
       options.yes,
-      options.stop
+      options.stop && config.custody === 'release'
         ? `${validator} will stop signing. Type ${validator} to retire it:`
         : `Baton will neither watch nor move ${validator}. Type ${validator} to retire it:`,
       validator,
@@ -137,6 +173,7 @@ export const retire = async (
   let retired = await context.records.past.retirement(validator);
   if (!retired) {
     const stored = await requireConfig(context, validator);
+    await requireAtRest(context, stored.config);
     await confirm(stored.config);
     retired = await writeRetirement(context, stored);
   } else if (options.stop) {
@@ -150,25 +187,5 @@ export const retire = async (
           stop: prepareFence(context, retired, options),
         })
       : undefined;
-  const removeNodes = `baton node remove --all --validator ${validator}`;
-  const cleanUp =
-    'Then take it out of validators.yaml, and close any page about it that is still open.';
-  return {
-    lines: [
-      ended
-        ? `${validator} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`
-        : `${validator} is retired. A node that signs for it keeps signing until you remove that node.`,
-    ],
-    next: ended
-      ? {
-          action:
-            'To sign with a plain key file again, export the state and run the hand-back (docs/operations/keys.md#back-to-a-plain-key-file).',
-          after: [
-            `Remove the nodes last, because the hand-back needs their installer: ${removeNodes}`,
-            cleanUp,
-          ],
-        }
-      : { action: removeNodes, after: [cleanUp] },
-    json: { validator, retired: true },
-  };
+  return { ...describeRetired(retired.config, ended), json: { validator, retired: true } };
 };

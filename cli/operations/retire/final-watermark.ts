@@ -1,4 +1,5 @@
 import { getChain } from '../../../chains/registries/chains.ts';
+import { hasKeySet } from '../../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
@@ -6,7 +7,7 @@ import { isEnded, type Lease } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { precedesProof } from '../admission/own-signer.ts';
+import { explainsSignatures, precedesProof } from '../admission/own-signer.ts';
 import {
   adviseUnconfirmed,
   requireSilentHolder,
@@ -25,6 +26,8 @@ export const requireNoLaterSignature = async (
 ): Promise<void> => {
   const proof = lease && isEnded(lease) ? lease.evidence : undefined;
   if (proof && proof.kind !== 'attested' && (await precedesProof(context, config, proof))) return;
+  // The arbiter is closed by now, so signatures up to its watermark are the members' last ones.
+  if (config.custody === 'gate' && (await explainsSignatures(context, config))) return;
   const holder = lease ? nodeLabel(config, lease.holder) : 'a member';
   await requireSilentHolder(context, config, {
     signer: holder,
@@ -40,10 +43,13 @@ export const requireNoLaterSignature = async (
 const readLastDuty = async (context: Context, config: ValidatorConfig): Promise<Watermark> => {
   const arbiter = await readArbiter(context, config);
   if (arbiter?.phase === 'closed') return arbiter.watermark;
-  const close = `baton gate close ${config.id}`;
-  const isRetired = await context.records.past.retirement(config.id);
-  throw new BatonError('StillInUse', `the arbiter of ${config.id} is not closed`, {
-    fix: isRetired ? `baton undo ${config.id}, then: ${close}` : close,
+  const { id } = config;
+  const undo = (await context.records.past.retirement(id)) ? `baton undo ${id}, then ` : '';
+  const forOneKey = hasKeySet(config)
+    ? 'For a key that has left the set, use baton export-state --key. '
+    : '';
+  throw new BatonError('StillInUse', `the arbiter of ${id} is not closed`, {
+    fix: `${forOneKey}To leave Baton, first read docs/advanced.md#leave-active-active. Then end all signing for good with: ${undo}baton gate close ${id}`,
   });
 };
 
