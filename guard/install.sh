@@ -308,7 +308,8 @@ read_kind() { # RELEASE
 }
 
 require_unmasked() {
-  if [ ! -e "$home/current" ] && [ "$(show "$unit" LoadState)" = masked ]; then
+  # A fence masks the guard too.
+  if [ "$(show "$unit" LoadState):$(show "$guard" LoadState)" = masked:not-found ]; then
     fail "$unit is masked, as it is after the removal of a guard. To use this machine again, see docs/operations/keys.md#reuse-a-machine" 4
   fi
   for entry in "$unit" "$guard"; do

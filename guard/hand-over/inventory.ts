@@ -13,7 +13,7 @@ import type {
 import { getHandOverRules } from '../../chains/registries/nodes.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config/config.ts';
-import { readHighestTerm } from '../state/term-file.ts';
+import { hasSeenEnrolment } from '../state/member-file.ts';
 import { ForeignKeySearch } from './foreign-keys.ts';
 import { KeyWalk, type FoundFile } from '../discovery/key-walk.ts';
 import { readMarker } from '../state/marker.ts';
@@ -94,7 +94,7 @@ const readNamedPlaces = (stateDir: string, given: InventoryOptions): NamedPlaces
 
 const readStage = (stateDir: string): NonNullable<LayoutContext['stage']> => {
   if (readMarker(stateDir) !== null) return 'unbound';
-  return readHighestTerm(stateDir) > 0 ? 'protected' : 'bound';
+  return hasSeenEnrolment(stateDir) ? 'protected' : 'bound';
 };
 
 const readRunId = async (host: InventoryHost, launch: ClientLaunch): Promise<string | null> =>

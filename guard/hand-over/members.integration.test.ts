@@ -14,7 +14,7 @@ import { testKeys } from '../../test/support/chains/ethereum-layouts.ts';
 import { amber, at, birch } from '../../test/support/core.ts';
 import { cometbftClient, ethereumClient } from '../../test/support/guard/client-homes.ts';
 import { createFakeMachine } from '../../test/support/guard/fake-machine.ts';
-import { readMarker } from '../state/marker.ts';
+import { readMarker, removeMarker } from '../state/marker.ts';
 import { recordMembership } from '../state/member-file.ts';
 import { handBack } from './hand-back.ts';
 import { handOver } from './hand-over.ts';
@@ -196,6 +196,16 @@ describe.each(Object.entries(chains))('%s', (_, { client, lastDuty, oldState, ed
     await expectUntouched(node);
     await other.goBack();
     expect(other.hasOwnKey()).toBe(true);
+  });
+
+  test('a key that has come back to a member is taken away, even without KMS', async () => {
+    const node = await createNode();
+    await open(node);
+    removeMarker(node.config.paths.stateDir);
+    recordMembership(node.config.paths.stateDir);
+    node.state.kmsFailure = 'KMS does not respond';
+    await handOver(node.machine, noOptions);
+    expect(node.hasOwnKey()).toBe(false);
   });
 
   test('a hand-over beside an open arbiter advises no enrolment and no hand-back', async () => {

@@ -5,7 +5,7 @@ import { formatInstallerCommand } from '../../core/guard/key-files.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { readMarker } from '../state/marker.ts';
 import { isLinkRecorded } from '../state/start-files.ts';
-import { readHighestTerm } from '../state/term-file.ts';
+import { hasSeenEnrolment } from '../state/member-file.ts';
 import { getClientSetup } from './client-setups.ts';
 import { takeInventory, type Inventory, type InventoryHost } from './inventory.ts';
 import { readRecord } from './record.ts';
@@ -43,7 +43,7 @@ export const isHandedOver = (config: GuardConfig): boolean => {
   if (isLinkRecorded(stateDir)) return marker !== 'handed-back';
   if (marker !== null) return false;
   if (getClientSetup(config).isBound) return true;
-  return readHighestTerm(stateDir) > 0 || readRecord(stateDir) !== null;
+  return hasSeenEnrolment(stateDir) || readRecord(stateDir) !== null;
 };
 
 const findSecondSigner = (config: GuardConfig, inventory: Inventory): Obstacle | null => {

@@ -379,6 +379,7 @@ test('uninstalling on a possible holder stops and masks the validator, and a lat
     ),
   ).toBe('');
   expect(await neighbour()).toBe(beside);
+  expect((await installRelease('one')).said).toContain('#reuse-a-machine');
   const { exitCode, stdout } = await machine.run(
     getScript(loadSsmDocument('fence')),
     makeEnvironment('hub-1'),

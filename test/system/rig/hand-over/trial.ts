@@ -13,7 +13,7 @@ import { limitMs } from './wait.ts';
  * systemd and what the clients sign, never by what a guard reports about keys.
  */
 
-export interface TrialOptions extends Pick<HandOverCase, 'state' | 'recovery' | 'custody'> {
+export interface TrialOptions extends Pick<HandOverCase, 'state' | 'recovery'> {
   readonly site: Site;
   readonly controlPlane: ControlPlane;
   readonly amber: ValidatorMachine;
@@ -120,12 +120,10 @@ export class Trial {
   }
 
   async #killAndRepeat(): Promise<void> {
-    const { amber, custody } = this.#options;
+    const { amber } = this.#options;
     await this.#edit(slowEditMs);
     await this.#repeat(this.#handOver);
     this.#checkKeyMoved();
-    // An active-active member has no hand-back.
-    if (custody === 'gate') return;
     await this.#repeat('--hand-back');
     await this.#checkRestored();
     await this.#checkSignsAlone();
