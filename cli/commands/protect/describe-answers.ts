@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { ChainConfig, Vantage } from '../../../core/config/config.ts';
+import { validatorConfig, type ChainConfig, type Vantage } from '../../../core/config/config.ts';
 import { FieldError, type FieldPath } from '../../../core/config/field-error.ts';
 import { getEndpointId, listVantageWarnings } from '../../../core/config/vantage.ts';
 import { formatList } from '../../../core/format.ts';
@@ -15,6 +15,7 @@ import {
   unitAnswer,
   type InstallAnswers,
 } from '../../operations/draft/answers.ts';
+import { supportsActiveActive } from '../../operations/draft/custody.ts';
 import { mergeSettings, type GuardSettings } from '../../operations/draft/guard-settings.ts';
 import { proposeWitness, type GuardSubject } from '../../operations/init/guard-prompts.ts';
 import type { DraftNode } from '../../operations/init/node-prompts.ts';
@@ -48,6 +49,7 @@ export const describeAnswers = z.strictObject({
   /** Added to the vantages that the validator has. */
   vantages: z.array(z.url({ protocol: /^https?$/ })).optional(),
   mode: z.enum(['signer', 'keymanager']).optional(),
+  custody: validatorConfig.shape.custody.unwrap().optional(),
   singleOperator: z.boolean().optional(),
   attest: z.boolean().optional(),
   ...installFields,
@@ -79,6 +81,16 @@ const withMode = (entry: Entry, { mode }: DescribeAnswers): Entry => {
   if (entry.chain.kind === 'ethereum') return { ...entry, chain: { ...entry.chain, mode } };
   const message = `mode is for Ethereum, not for ${entry.chain.kind}`;
   throw refuse(['mode'], message, 'Remove it from the answers file.');
+};
+
+const chooseCustody = ({ chain }: Entry, { custody }: DescribeAnswers): Pick<Entry, 'custody'> => {
+  if (custody !== 'gate') return {};
+  if (supportsActiveActive(chain)) return { custody };
+  throw refuse(
+    ['custody'],
+    'custody is gate, which works only on CometBFT, and on Ethereum in mode signer',
+    'Remove it from the answers file.',
+  );
 };
 
 const addVantages = (entry: Entry, urls: readonly string[] = []): Vantage[] => {
@@ -245,6 +257,7 @@ export const createAnswersSource = (
       }
       return { holder: nodes[0]?.name, nodes, vantages };
     },
+    getCustody: async (entry) => chooseCustody(entry, answers),
     getInstall: async (node, subject) =>
       toInstall(node, subject, answers, findings.get(node) ?? (await survey(node, subject.chain))),
     isSingleOperator: async (isSingleElsewhere) => answers.singleOperator ?? isSingleElsewhere,

@@ -4,6 +4,7 @@ import type { Discovery } from '../../../core/guard/discovery.ts';
 import { prompt, withBackNavigation, withHeading, type Terminal } from '../../io/prompt.ts';
 import type { Context } from '../../operations/context.ts';
 import { promptGuards, promptUnit } from '../../operations/init/guard-prompts.ts';
+import { promptCustody } from '../../operations/init/policy-prompts.ts';
 import { promptApproval, promptMachines, type PromptDeps } from '../../operations/init/prompts.ts';
 import { sshDestination } from '../../operations/ssh/host.ts';
 import type { DescribeSource } from './describe-source.ts';
@@ -81,6 +82,8 @@ const createSource = (terminal: Terminal, deps: PromptDeps, inspect: Inspect): D
     ...promptApproval(terminal),
     getMachines: (entry) =>
       promptMachines(terminal, deps, entry, (node) => survey(node, entry.chain)),
+    getCustody: async ({ chain }, { nodes }) =>
+      nodes.length > 1 ? promptCustody(withHeading(terminal, ''), chain) : {},
     getInstall: async (node, subject) => {
       const found = findings.get(node) ?? (await survey(node, subject.chain));
       const headed = withHeading(terminal, `\nAbout the software on ${node}:`);

@@ -98,8 +98,9 @@ const draftEntry = async (source: DescribeSource, task: Task): Promise<Draft> =>
   const unlisted = listUnlistedKeys(signer?.unit, entry.chain);
   const publicKeys = [...listConfiguredKeys(entry.chain), ...unlisted];
   const chain = unlisted.length > 0 ? { ...entry.chain, publicKeys } : entry.chain;
-  const { proposed } = await choosePolicy(source, task, entry, machines);
-  const validator = { id: entry.id, chain, ...machines, ...proposed };
+  const custody = await source.getCustody(entry, machines);
+  const { proposed } = await choosePolicy(source, task, { ...entry, ...custody }, machines);
+  const validator = { id: entry.id, chain, ...custody, ...machines, ...proposed };
   return addToDraft(task.text, { validator }, task.file);
 };
 
@@ -203,9 +204,11 @@ export const describeNodes = async (context: Context, options: DescribeOptions):
     await writeAtomically(draft.text, file, { exactly: task.text });
     written.push(file);
   }
-  context.output.progress(
-    `Wrote ${formatList(written)}. ${config.holder} is the holder, the node that signs.`,
-  );
+  const role =
+    config.custody === 'gate'
+      ? 'signs today, and every node will sign after the hand-over'
+      : 'is the holder, the node that signs';
+  context.output.progress(`Wrote ${formatList(written)}. ${config.holder} ${role}.`);
   const added =
     listConfiguredKeys(config.chain).length - listConfiguredKeys((before ?? config).chain).length;
   if (added > 0) {

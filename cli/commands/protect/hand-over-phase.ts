@@ -10,6 +10,8 @@ import { homeVantage } from '../../../core/watch/shard.ts';
 import { readLiveReports } from '../../../functions/queries/reports.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { hasHolderHandedOver } from '../../operations/admission/handed-over.ts';
+import { readArbiter, readLastLane } from '../../operations/arbiter-lanes.ts';
+import { activeActiveTradeOff } from '../../operations/draft/custody.ts';
 import { applyAndWait } from '../../operations/hand-over/apply-and-wait.ts';
 import { describeStopLength } from '../../operations/hand-over/wait.ts';
 import type { SshHost } from '../../operations/ssh/host.ts';
@@ -20,6 +22,7 @@ import {
   runHandOver,
   type InstallerResult,
 } from './installer.ts';
+import { addMissingMembers } from './members.ts';
 import {
   formatRerun,
   hasBegunEnrolment,
@@ -50,13 +53,20 @@ const formatHandBack = ({ config, files }: Holder): string => {
 };
 
 /** If the enrolment comes in between, the hand-back itself names the command that ends it. */
+const formatWayBack = (holder: Holder, { isEnrolled }: { isEnrolled: boolean }): string => {
+  const { id, custody } = holder.config;
+  if (!isEnrolled) return `To go back, run ${formatHandBack(holder)}`;
+  return custody === 'gate'
+    ? 'To leave Baton instead, follow docs/advanced.md#leave-active-active'
+    : `To go back, run baton retire ${id} --stop, and then ${formatHandBack(holder)}`;
+};
+
 const beginOutage = (setup: Setup, holder: Holder, { isEnrolled = false } = {}): void => {
   const { id } = holder.config;
-  const retire = isEnrolled ? `baton retire ${id} --stop, and then ` : '';
   setup.outage.begin([
     `${id} is NOT signing until its hand-over has finished.`,
     `  To continue, as any custodian: ${formatRerun(setup)}`,
-    `  To go back, run ${retire}${formatHandBack(holder)}`,
+    `  ${formatWayBack(holder, { isEnrolled })}`,
   ]);
 };
 
@@ -73,7 +83,15 @@ const suspectOutage = async (setup: Setup, holder: Holder): Promise<void> => {
   ]);
 };
 
-const isHandedOver = async ({ context, validator }: Setup): Promise<boolean> => {
+/** A member claims a duty only once it is due, and above the starting watermark. */
+const hasMemberSigned = async ({ context }: Setup, config: ValidatorConfig): Promise<boolean> => {
+  if ((await context.records.monitored.list()).includes(config.id)) return false;
+  return (await readArbiter(context, config))?.hasClaims === true;
+};
+
+const isHandedOver = async (setup: Setup, config: ValidatorConfig): Promise<boolean> => {
+  if (config.custody === 'gate') return hasMemberSigned(setup, config);
+  const { context, validator } = setup;
   const { records } = context;
   const lease = await context.lease.read(validator);
   if (!lease || !(await records.readFleet()).includes(validator)) return false;
@@ -86,7 +104,7 @@ const isHandedOver = async ({ context, validator }: Setup): Promise<boolean> => 
 
 /** @returns null if only the holder's machine could tell, and SSH does not reach it. */
 const isStopped = async (setup: Setup, config: ValidatorConfig): Promise<boolean | null> => {
-  if (await hasBegunEnrolment(setup)) return !(await isHandedOver(setup));
+  if (await hasBegunEnrolment(setup)) return !(await isHandedOver(setup, config));
   if (await hasHolderHandedOver(setup.context, config)) return true;
   const host = setup.hosts.openGuarded(config.id, getFirstHolder(config));
   return hasBegunHandOver(host, config.id).catch(logAndReturn('Asking the holder', null));
@@ -99,8 +117,9 @@ export const noticeEarlierStop = async (setup: Setup, config: ValidatorConfig): 
   if (hasStopped === false) return;
   const files = await records.readKeyFiles(config.id, getFirstHolder(config).id);
   if (hasStopped) {
-    const isEnrolled = (await lease.read(config.id)) !== undefined;
-    beginOutage(setup, { config, files }, { isEnrolled });
+    const enrolment =
+      config.custody === 'gate' ? readLastLane(setup.context, config) : lease.read(config.id);
+    beginOutage(setup, { config, files }, { isEnrolled: (await enrolment) !== undefined });
   } else {
     await suspectOutage(setup, { config, files });
   }
@@ -142,6 +161,9 @@ const askToStop = async (setup: Setup, holder: Holder): Promise<void> => {
   if (outage.isOngoing && answers) return;
   const statement = `A second signer would get it slashed, so your yes also states: "${formatStatement(config)}"`;
   const cost = [
+    ...(config.custody === 'gate'
+      ? [`${activeActiveTradeOff} The enrolment makes that choice final.`]
+      : []),
     `${config.id} will not sign for ${describeStopLength(config)}. Expect an alert about that.`,
     `To undo the stop, press Ctrl-C, and run ${formatHandBack(holder)}`,
   ];
@@ -163,7 +185,7 @@ const run = async (setup: Setup): Promise<void> => {
   const holder = { config, files };
   const custodian = await context.asRole('custodian');
   // A missing right must show while the validator still signs.
-  if (!wasStopped) await context.asRole('requester');
+  if (!wasStopped && config.custody === 'release') await context.asRole('requester');
   // A remote signer such as tmkms must be stopped by hand, so the operator gets the command.
   const hasKeyFile = listPaths(files, 'loaded').length + listPaths(files, 'kept').length > 0;
   const host = hasKeyFile ? await reachHolder(setup, config) : null;
@@ -196,6 +218,7 @@ const run = async (setup: Setup): Promise<void> => {
       throw pauseForConsent(setup, 'statement-alone', question, exitCode);
     },
     onEnrolled: () => beginOutage(setup, holder, { isEnrolled: true }),
+    ...(config.custody === 'gate' && { addMembers: () => addMissingMembers(custodian, config) }),
   });
   reportResult(setup, result);
   outage.end();
@@ -206,6 +229,6 @@ export const handOverPhase: Phase = {
   change:
     'Checks everything, asks, and stops the validator. Once it is silent, Baton enrols it: Baton then decides which node signs.',
   // Only this phase ends an outage, once it has seen a signature.
-  isDone: async (setup) => !setup.outage.isOngoing && isHandedOver(setup),
+  isDone: async (setup) => !setup.outage.isOngoing && isHandedOver(setup, await readConfig(setup)),
   run,
 };

@@ -14,12 +14,18 @@ export const phaseNames = [
   'remove-key',
 ] as const;
 
+/** With custody gate, these take the place of the phases that move the key. */
+export const memberPhaseNames = { moves: 'members', switchover: 'take-out' } as const;
+
+const phaseName = z.enum([...phaseNames, ...Object.values(memberPhaseNames)]);
+export type PhaseName = z.output<typeof phaseName>;
+
 /** `next` is what someone must do before the command can continue, or null if it has finished. */
 export const protectJson = z.object({
   validator,
   done: z.boolean(),
   phases: z.array(
-    z.object({ name: z.enum(phaseNames), done: z.boolean(), skipped: z.literal(true).optional() }),
+    z.object({ name: phaseName, done: z.boolean(), skipped: z.literal(true).optional() }),
   ),
   message: text,
   next: text.nullable(),

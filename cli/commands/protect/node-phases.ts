@@ -33,7 +33,7 @@ import { migrateGuardFiles } from '../../operations/nodes/migrate-files.ts';
 /** The phases in which the validator keeps signing with its own key, and Baton has none. */
 
 /** These phases are for a validator that still signs with its own key. */
-const isPast = async (setup: Setup): Promise<boolean> =>
+export const isPast = async (setup: Setup): Promise<boolean> =>
   setup.outage.isOngoing || hasBegunEnrolment(setup);
 
 const areNodesAdded = async (setup: Setup): Promise<boolean> =>
@@ -132,6 +132,8 @@ export const preparePhase: Phase = {
 const areFencesTested = async (setup: Setup): Promise<boolean> => {
   const { fenceTests, clock } = setup.context;
   const config = await readConfig(setup);
+  // The arbiter decides each signature, so no member is ever fenced.
+  if (config.custody === 'gate') return true;
   const record = await fenceTests.read(config.id);
   const failed = listFailedFences(listRequiredFences(config), record);
   return failed.length > 0

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { parseValidator, type Context } from '../../operations/context.ts';
@@ -6,10 +7,12 @@ import { openSshHost, type SshHost } from '../../operations/ssh/host.ts';
 import { readAnswers } from './answers.ts';
 import { handOverPhase, noticeEarlierStop } from './hand-over-phase.ts';
 import { Hosts, parseDestinations } from './hosts.ts';
-import { phaseNames, type protectJson } from './json.ts';
+import { memberPhaseNames, phaseNames, type PhaseName, type protectJson } from './json.ts';
 import { removeKeyPhase, sealPhase } from './key-phases.ts';
+import { membersPhase, takeOutPhase } from './member-phases.ts';
+import { requireNotClosed } from './members.ts';
 import { movesPhase, switchoverPhase } from './move-phases.ts';
-import { addPhase, describePhase, fencesPhase, preparePhase } from './node-phases.ts';
+import { addPhase, describePhase, fencesPhase, isPast, preparePhase } from './node-phases.ts';
 import { Outage } from './outage.ts';
 import {
   Pause,
@@ -18,6 +21,7 @@ import {
   type ProtectOptions,
   type Setup,
   formatRerun,
+  readFileConfig,
   readStoredConfig,
 } from './phase.ts';
 import { getRecoveryFiles, hideIdentity } from './recovery.ts';
@@ -32,7 +36,7 @@ import { readVerdict } from './verdict.ts';
  */
 
 type Result = CommandResult<typeof protectJson>;
-type PhaseName = (typeof phaseNames)[number];
+type Custody = ValidatorConfig['custody'];
 
 const phases: Readonly<Record<PhaseName, Phase>> = {
   describe: describePhase,
@@ -43,13 +47,18 @@ const phases: Readonly<Record<PhaseName, Phase>> = {
   'hand-over': handOverPhase,
   moves: movesPhase,
   switchover: switchoverPhase,
+  members: membersPhase,
+  'take-out': takeOutPhase,
   'remove-key': removeKeyPhase,
 };
 
-const formatHeading = (name: PhaseName): string =>
-  `[${phaseNames.indexOf(name) + 1}/${phaseNames.length}] ${phases[name].title}`;
+const resolvePhase = (name: (typeof phaseNames)[number], custody: Custody): PhaseName =>
+  custody === 'gate' && (name === 'moves' || name === 'switchover') ? memberPhaseNames[name] : name;
 
-const toPausedResult = (setup: Setup, doneCount: number, pause: Pause): Result => {
+const listPhases = (custody: Custody, doneCount: number): Result['json']['phases'] =>
+  phaseNames.map((name, index) => ({ name: resolvePhase(name, custody), done: index < doneCount }));
+
+const toPausedResult = (setup: Setup, progress: Result['json']['phases'], pause: Pause): Result => {
   const { validator, outage } = setup;
   const { message, next, exitCode } = pause;
   return {
@@ -62,7 +71,7 @@ const toPausedResult = (setup: Setup, doneCount: number, pause: Pause): Result =
     json: {
       validator,
       done: false,
-      phases: phaseNames.map((name, index) => ({ name, done: index < doneCount })),
+      phases: progress,
       message: [message, ...outage.notice].join('\n'),
       next,
       ...(outage.isOngoing && { down: true }),
@@ -72,13 +81,14 @@ const toPausedResult = (setup: Setup, doneCount: number, pause: Pause): Result =
 };
 
 const toFinishedResult = async (setup: Setup): Promise<Result> => {
-  const { id, nodes } = await readConfig(setup);
+  const { id, custody, nodes } = await readConfig(setup);
   const { message, checks, lines, next, exitCode } = await readVerdict(setup);
   const problems = checks.filter(({ state }) => state === 'fail' || state === 'unknown');
-  const finished = phaseNames.map((name) => ({
-    name,
-    done: true,
-    ...(name === 'switchover' && nodes.length < 2 && { skipped: true as const }),
+  const isSkipped = (name: PhaseName): boolean =>
+    (name === 'switchover' && nodes.length < 2) || (name === 'fences' && custody === 'gate');
+  const finished = listPhases(custody, phaseNames.length).map((phase) => ({
+    ...phase,
+    ...(isSkipped(phase.name) && { skipped: true as const }),
   }));
   return {
     lines,
@@ -110,21 +120,43 @@ const settleEarlierRuns = async (setup: Setup): Promise<void> => {
   if (existsSync(getRecoveryFiles(setup).identity)) await hideIdentity(setup);
 };
 
+/**
+ * For a validator whose nodes are described. Until it stops, the file can change its custody.
+ * @throws BatonError InputInvalid if the answers ask for the other custody.
+ */
+const readCustody = async (setup: Setup): Promise<Custody> => {
+  const { answers, options } = setup;
+  const isFixed = await isPast(setup);
+  const { id, custody } = await (isFixed ? readConfig(setup) : readFileConfig(setup));
+  if (answers?.custody === undefined || answers.custody === custody) return custody;
+  const message = `${options.answers} asks for custody ${answers.custody}, but ${id} has custody ${custody}`;
+  const remove = `Remove "custody" from ${options.answers}`;
+  throw new BatonError('InputInvalid', message, {
+    field: 'custody',
+    fix: isFixed
+      ? `${remove}. The custody is fixed once the hand-over has begun.`
+      : `${remove}, or set custody: ${answers.custody} for ${id} in ${options.file}.`,
+  });
+};
+
 const runPhases = async (setup: Setup): Promise<Result> => {
   await requireNotRetired(setup);
   const stored = await readStoredConfig(setup);
   if (stored) {
     requireSupported(stored);
+    await requireNotClosed(setup.context, stored);
     await noticeEarlierStop(setup, stored);
   }
   let settled: Promise<void> | undefined;
+  let custody = stored?.custody ?? setup.answers?.custody ?? 'release';
   for (const [index, name] of phaseNames.entries()) {
-    const phase = phases[name];
+    const phase = phases[resolvePhase(name, custody)];
     try {
+      if (name === 'add') custody = await readCustody(setup);
       if (!setup.outage.isOngoing) await (settled ??= settleEarlierRuns(setup));
       if (await phase.isDone(setup)) continue;
-      for (const line of ['', formatHeading(name), phase.change])
-        setup.context.output.progress(line);
+      const heading = `[${index + 1}/${phaseNames.length}] ${phase.title}`;
+      for (const line of ['', heading, phase.change]) setup.context.output.progress(line);
       await phase.run(setup);
     } catch (error) {
       if (error instanceof BatonError && error.code === 'PlanChanged') {
@@ -132,7 +164,7 @@ const runPhases = async (setup: Setup): Promise<Result> => {
         throw new BatonError(error.code, error.message, { cause: error, fix });
       }
       if (!(error instanceof Pause)) throw error;
-      return toPausedResult(setup, index, error);
+      return toPausedResult(setup, listPhases(custody, index), error);
     }
   }
   return toFinishedResult(setup);

@@ -5,22 +5,14 @@ import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.
 const singleCommands =
   'Use baton init --add, node add, apply --prepare, fence-test, seal and apply --wait (docs/reference/set-up-commands.md)';
 
-/** @throws BatonError NothingToMove for a set-up in which no key moves to a standby. */
+/** @throws BatonError NothingToMove for a set-up in which no key leaves its node. */
 export const requireSupported = (
-  config: Pick<ValidatorConfig, 'chain'> & {
-    readonly id: string;
-    readonly custody?: string | undefined;
-  },
+  config: Pick<ValidatorConfig, 'chain'> & { readonly id: string },
 ): void => {
-  const refuse = (reason: string, page: string): BatonError =>
-    new BatonError('NothingToMove', `baton protect cannot set up ${config.id}, because ${reason}`, {
-      fix: `${singleCommands}, as ${page} says.`,
-    });
-  if (config.custody === 'gate') {
-    throw refuse('with custody gate every member signs', 'docs/advanced.md#active-active-signing');
-  }
-  if (hasDistinctKeys(config)) {
-    const page = 'docs/guides/other-chains.md#mode-distinct-keys';
-    throw refuse('in mode distinct-keys no key leaves its node', page);
-  }
+  if (!hasDistinctKeys(config)) return;
+  throw new BatonError(
+    'NothingToMove',
+    `baton protect cannot set up ${config.id}, because in mode distinct-keys no key leaves its node`,
+    { fix: `${singleCommands}, as docs/guides/other-chains.md#mode-distinct-keys says.` },
+  );
 };

@@ -4,6 +4,7 @@ import { formatList } from '../../../core/format.ts';
 import { runChecks } from '../../operations/checks/examine.ts';
 import { exitCodeByState, findWorstState, type Finding } from '../../operations/checks/finding.ts';
 import { formatBriefly } from '../../operations/checks/format-findings.ts';
+import { formatNames, readMembers } from './members.ts';
 import { formatRerun, readConfig, type Setup } from './phase.ts';
 import { getRecoveryFiles, listRecoveryCopies } from './recovery.ts';
 
@@ -28,6 +29,18 @@ const summarize = ({ id, nodes }: ValidatorConfig, findings: readonly Finding[])
   return `${id} signs through Baton, but has no standby to move to. Add one with baton init --add.`;
 };
 
+const describeMembers = async ({ context }: Setup, config: ValidatorConfig): Promise<string[]> => {
+  if (config.custody !== 'gate') return [];
+  const { present, removed } = await readMembers(context, config);
+  return [
+    `  Its members: ${formatNames(present) || 'none'}.`,
+    ...removed.map(
+      ({ name }) =>
+        `  An operator has removed ${name}. If it should sign again: baton gate add ${config.id} ${name}`,
+    ),
+  ];
+};
+
 export const readVerdict = async (setup: Setup): Promise<Verdict> => {
   const config = await readConfig(setup);
   const checks = await runChecks(setup.context, config.id, {});
@@ -38,6 +51,7 @@ export const readVerdict = async (setup: Setup): Promise<Verdict> => {
     'The doctor has checked the result.',
     ...formatBriefly(checks),
     message,
+    ...(await describeMembers(setup, config)),
     ...(files.length > 0
       ? [`  Keep ${formatList(files)} only in offline storage from now on.`]
       : []),

@@ -46,6 +46,8 @@ export interface WaitOptions extends ApplyOptions, RecoveryOptions {
   /** Replaces the terminal for the question that a chain leaves if it cannot confirm the silence. */
   readonly confirmStatement?: (question: string) => Promise<boolean>;
   readonly onEnrolled?: () => void;
+  /** For custody gate. Without it nothing signs before `baton gate add`, so nothing is awaited. */
+  readonly addMembers?: () => Promise<void>;
 }
 
 type Result = CommandResult<typeof applyJson>;
@@ -73,7 +75,8 @@ const chooseValidators = async (
   const enrolled: ValidatorConfig[] = [];
   for (const { config } of changes) {
     const lease = await context.lease.read(config.id);
-    if (lease?.term === 1 && lease.phase === 'HELD') enrolled.push(config);
+    const awaitsMembers = config.custody === 'gate' && options.addMembers !== undefined;
+    if (awaitsMembers || (lease?.term === 1 && lease.phase === 'HELD')) enrolled.push(config);
   }
   const unsealed = monitored.find(isPrepared)?.validator;
   if (enrolled.length === 0 && unsealed !== undefined) {
@@ -229,10 +232,11 @@ const enrolAndWait = async (
   };
   const applied = await apply(context, file, options, { config, waitForSilence });
   const result = { ...applied, json: { ...applied.json, checks } };
-  // With custody gate, nothing signs before `baton gate add`.
-  if (!applied.json.applied || config.custody === 'gate') return result;
+  if (!applied.json.applied || (config.custody === 'gate' && !options.addMembers)) return result;
   options.onEnrolled?.();
-  if (!wouldHalt) return waitForSignature({ config, wait }, result);
+  await options.addMembers?.();
+  // Nothing lowers an arbiter.
+  if (!wouldHalt || config.custody === 'gate') return waitForSignature({ config, wait }, result);
   const next = `  The chain stays halted until: baton lower-floor ${id} --reason "hand-over", then baton approve ${id}`;
   return { ...result, lines: [...result.lines, next], exitCode: exitCodes.handedOver };
 };
@@ -254,6 +258,7 @@ export const applyAndWait = async (
   let result = await apply(context, file, options);
   for (const config of enrolled) {
     if (result.exitCode !== undefined) break;
+    await options.addMembers?.();
     const wait = new HandOverWait(context, config);
     result = await waitForSignature({ config, wait }, result);
   }

@@ -12,7 +12,7 @@ import { describeFailure } from '../nodes/step.ts';
 const isEthereum = ({ chain }: ValidatorConfig): boolean => chain.kind === 'ethereum';
 
 /** An Ethereum probe reads blocks, and there is one new slot in this time. */
-const getPollMs = (config: ValidatorConfig): DurationMs =>
+export const getPollMs = (config: ValidatorConfig): DurationMs =>
   durationMs(isEthereum(config) ? 12_000 : 1_000);
 
 export const maxSilenceMinutes = 60;

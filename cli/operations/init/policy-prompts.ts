@@ -13,6 +13,7 @@ import { parseDraftFile } from '../../../core/config/validators-file.ts';
 import { formatList } from '../../../core/format.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { listUnprovableNodes, withAttestation } from '../draft/attestation.ts';
+import { activeActiveTradeOff, supportsActiveActive } from '../draft/custody.ts';
 import { proposeOutagePolicy } from '../draft/outage-policy.ts';
 import {
   prompt,
@@ -74,19 +75,29 @@ export const promptAttestation = async (
 type Custody = Pick<ValidatorDraft, 'custody' | 'kmsKey'>;
 
 /** Prompts only for chains whose signer supports the arbiter. All others have custody `release`. */
-const promptCustody = async (terminal: Terminal, chain: ChainConfig): Promise<Custody> => {
-  const rules = registry[chain.kind];
-  if (rules?.arbiter?.(chain) !== true) return {};
+export const promptCustody = async (
+  terminal: Terminal,
+  chain: ChainConfig,
+): Promise<Pick<Custody, 'custody'>> => {
+  if (!supportsActiveActive(chain)) return {};
   const custody = await prompt(terminal, {
     field: 'custody',
-    help: 'release: the key moves to one node at a time. gate: all nodes sign, and a table in AWS decides each signature. You cannot change this later.',
+    help: [
+      'release: one node signs, and a failover moves the key to a standby.',
+      'gate: active-active. All nodes sign, and a DynamoDB table decides each signature.',
+      `${activeActiveTradeOff} A later change of custody needs a new id and a stop.`,
+    ].join('\n'),
     text: 'Custody, release or gate',
     schema: validatorConfig.shape.custody.unwrap(),
     fallback: 'release',
   });
-  if (custody === 'release' || rules.keyInKms !== true) {
-    return custody === 'release' ? {} : { custody };
-  }
+  return custody === 'release' ? {} : { custody };
+};
+
+const promptCustodyAndKey = async (terminal: Terminal, chain: ChainConfig): Promise<Custody> => {
+  const { custody } = await promptCustody(terminal, chain);
+  if (custody === undefined) return {};
+  if (registry[chain.kind]?.keyInKms !== true) return { custody };
   const kmsKey = await prompt(terminal, {
     field: 'kmsKey',
     text: 'ARN of a signing key in KMS, or Enter to seal a key file instead',
@@ -218,7 +229,7 @@ export const promptChoices = async (
   const chosen = await promptUntilValid(
     terminal,
     async (): Promise<Choices> => {
-      const custody = await promptCustody(terminal, chain);
+      const custody = await promptCustodyAndKey(terminal, chain);
       const given = await promptPolicy(terminal, custody.custody, defaults);
       return { ...proposed, ...custody, policy: { ...proposed.policy, ...given } };
     },
