@@ -83,7 +83,7 @@ const createSource = (terminal: Terminal, deps: PromptDeps, inspect: Inspect): D
     getMachines: (entry) =>
       promptMachines(terminal, deps, entry, (node) => survey(node, entry.chain)),
     getCustody: async ({ chain }, { nodes }) =>
-      nodes.length > 1 ? promptCustody(withHeading(terminal, ''), chain) : {},
+      nodes.length > 1 ? promptCustody(terminal, chain) : {},
     getInstall: async (node, subject) => {
       const found = findings.get(node) ?? (await survey(node, subject.chain));
       const headed = withHeading(terminal, `\nAbout the software on ${node}:`);

@@ -156,7 +156,7 @@ describe('at a terminal', () => {
   test('asks only for what the nodes cannot show', async () => {
     installFakeNodes({ amber, birch });
     watch({ vantages: [east] });
-    const { text } = await run([west.url, 'amber birch', 'one']);
+    const { text } = await run([west.url, 'amber birch', '', 'one']);
     expect(text).toMatchSnapshot();
     const { holder, nodes, policy } = readConfig();
     expect(holder).toBe('amber');
@@ -180,7 +180,7 @@ describe('at a terminal', () => {
   test('asks for a destination, and then the ordinary questions, where SSH fails', async () => {
     installFakeNodes({ 'ops@server': server });
     const machines = ['amber birch', 'ops@server', '', '', ids.birch, '', ''];
-    const { text } = await run([...machines, 'two', 'y', '', '', '4000']);
+    const { text } = await run([...machines, '', 'two', 'y', '', '', '4000']);
     expect(text).toMatchSnapshot();
     const { nodes, policy } = readConfig();
     expect(nodes.map(hasId)).toEqual([false, true]);
@@ -194,7 +194,7 @@ describe('at a terminal', () => {
 
   test('asks which of two units it is, and connects once despite going back', async () => {
     installFakeNodes({ amber, birch: twoUnits });
-    const { connections } = await run(['amber birch', 'one', '<', 'two', 'hub']);
+    const { connections } = await run(['amber birch', '', 'one', '<', 'two', 'hub']);
     expect(connections).toEqual(['amber', 'birch']);
     expect(readConfig().policy.approvers).toEqual([
       'role/prod-approver',
@@ -244,7 +244,7 @@ describe('at a terminal', () => {
       birch: { ...birch, units: toUnits(wrong) },
     });
     watch({ chain: { ...ethereum, publicKeys: keys } });
-    await run(['amber birch', 'one']);
+    await run(['amber birch', '', 'one']);
     const feeRecipients = expect.toSatisfy(
       (list: string[]) => String(list.toSorted()) === `${own},${customer}`,
     ) as unknown;
@@ -264,9 +264,9 @@ describe('at a terminal', () => {
 });
 
 describe.each([
-  ['at a terminal', ['amber birch', 'one']],
-  ['with answers', both],
-])('%s, the keys on the machines decide', (_, input) => {
+  ['at a terminal', ['amber birch', '', 'one'], ['amber birch', 'one']],
+  ['with answers', both, both],
+])('%s, the keys on the machines decide', (_, input, withoutCustody) => {
   test.each([
     [true, 'birch'],
     [undefined, 'amber'],
@@ -311,7 +311,7 @@ describe.each([
         genesisHash: toAddress(hubKey),
       },
     });
-    await run(input);
+    await run(withoutCustody);
     expect(readConfig().holder).toBe('birch');
     expect(readGuards()).toMatchObject([{ launches: 'processes' }, { launches: 'processes' }]);
   });
@@ -511,9 +511,9 @@ describe('an instance that may have local disks', () => {
   const answering = (power: boolean) => ({ nodes: [{ name: 'amber', power }, { name: 'birch' }] });
 
   test.each([
-    ['erased', ['amber birch', 'ec2', 'one'], true, true],
-    ['erased', ['amber birch', '', 'one', 'y'], false, true],
-    ['unknown', ['amber birch', '', 'one'], true, true],
+    ['erased', ['amber birch', 'ec2', '', 'one'], true, true],
+    ['erased', ['amber birch', '', '', 'one', 'y'], false, true],
+    ['unknown', ['amber birch', '', '', 'one'], true, true],
     ['erased', both, false, true],
     ['erased', answering(true), true, false],
     ['erased', answering(false), false, false],

@@ -28,10 +28,7 @@ export const readMembers = async (context: Context, config: ValidatorConfig): Pr
   const classify = async ({ id }: NodeConfig): Promise<keyof Members> => {
     const member = await context.members.read(config.id, id);
     if (!member) return 'missing';
-    // `addMember` writes the admission last, and the guard opens no key without it.
-    if (hasSigningKey(member)) {
-      return (await context.members.readAdmission(config.id, id)) ? 'present' : 'missing';
-    }
+    if (hasSigningKey(member)) return 'present';
     return takeOut?.node === id && takeOut.version === member.version ? 'missing' : 'removed';
   };
   const states = await Promise.all(config.nodes.map(classify));

@@ -20,6 +20,8 @@ import type { Account } from './account.ts';
 
 const restartMs = durationMs(6_000);
 const searchMs = durationMs(15_000);
+/** A member loses a duty to another one at times, but not for this long. */
+const memberQuietMs = 10_000;
 const home = '/home/gaia/.gaia';
 
 interface Surroundings {
@@ -40,6 +42,7 @@ export class Node {
   readonly #around: Surroundings;
   readonly #node: NodeConfig;
   readonly #files: { config: ValidatorConfig };
+  #signedMs = -Infinity;
 
   constructor(node: NodeConfig, around: Surroundings) {
     const { stack, account, config } = around;
@@ -48,6 +51,7 @@ export class Node {
     this.#files = { config };
     this.folder = new NodeFolder(tempDirForTest('node-'), (restarts) => this.#stop(restarts));
     this.machine = stack.addMachine(this.#files, node);
+    this.#recordSignatures();
     this.machine.guardMasked = true;
     // The command installs its own release.
     this.machine.hasOldGuard = false;
@@ -58,6 +62,23 @@ export class Node {
     this.machine.boot();
     account.inventory.records.set(node.id, homeSite);
     void this.#reportKeyFiles();
+  }
+
+  #recordSignatures(): void {
+    const { options } = this.machine;
+    const { onSigned } = options;
+    const record: typeof onSigned = (...signed) => {
+      this.#signedMs = options.scheduler.nowMs;
+      onSigned(...signed);
+    };
+    Object.assign(options, { onSigned: record });
+  }
+
+  /** The arbiter decides for a member, so only its signatures show that it can sign. */
+  get maySign(): boolean {
+    const { machine } = this;
+    if (this.#files.config.custody === 'release' || machine.ownKey) return machine.canSign();
+    return machine.options.scheduler.nowMs - this.#signedMs < memberQuietMs;
   }
 
   /** The simulator's guard searches no disk. */
@@ -92,8 +113,8 @@ export class Node {
     const file = this.#around.account.objects.get(new URL(url).pathname) ?? '';
     mkdirSync(dirname(this.folder.guardFile), { recursive: true });
     writeFileSync(this.folder.guardFile, file);
-    const { timing, onControlPlaneLoss } = guardConfig.parse(JSON.parse(String(file)));
-    const config = structuredClone(this.#files.config);
+    const { custody, timing, onControlPlaneLoss } = guardConfig.parse(JSON.parse(String(file)));
+    const config = { ...structuredClone(this.#files.config), custody };
     Object.assign(config.timing, timing);
     Object.assign(config.policy, { onControlPlaneLoss });
     this.#files.config = config;

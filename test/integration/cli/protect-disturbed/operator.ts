@@ -29,12 +29,18 @@ export class Operator {
   readonly #world: World;
   readonly #terminal: Terminal;
   readonly #isAlone: boolean;
+  readonly #custody: string;
   #stuck: string | undefined;
 
-  constructor(world: World, terminal: Terminal, { isAlone }: { isAlone: boolean }) {
+  constructor(
+    world: World,
+    terminal: Terminal,
+    { isAlone, custody = '' }: { isAlone: boolean; custody?: string },
+  ) {
     this.#world = world;
     this.#terminal = terminal;
     this.#isAlone = isAlone;
+    this.#custody = custody;
     terminal.onQuestion = (question) => this.#answer(question);
     terminal.onLine = (line) => {
       if (/Copy .* offline storage/.test(line)) this.#store();
@@ -57,6 +63,7 @@ export class Operator {
     const [, unreached] = /SSH destination of (\w+)/.exec(question) ?? [];
     if (unreached) return [unreached, 'elsewhere'];
     if (/names/i.test(question)) return [names.join(' '), names.toReversed().join(' ')];
+    if (question.includes('release or gate')) return [this.#custody, 'both'];
     if (/one.*two/.test(question)) return [this.#isAlone ? 'one' : 'two', 'three'];
     // Protect asks this if it could not check the instance for local disks.
     if (question.includes('ec2, redfish')) return ['ec2', 'ec3'];

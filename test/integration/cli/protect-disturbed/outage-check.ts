@@ -8,7 +8,9 @@ const maxMoveMs = 60_000;
 
 const isHeading = (line: string): boolean => /^\[\d\/9\]/.test(line);
 const saysDown = (lines: readonly string[]): boolean =>
-  /NOT (\w+ )?signing.*\n.*baton protect hub-1.*\n.*--hand-back/.test(lines.join('\n'));
+  /NOT (\w+ )?signing.*\n.*baton protect hub-1.*\n.*(--hand-back|#leave-active-active)/.test(
+    lines.join('\n'),
+  );
 
 /** Compares what the machines do with what the screen says. */
 export class OutageCheck {
@@ -44,10 +46,10 @@ export class OutageCheck {
 
   /** @returns whether hub-1 is down outside a planned move. */
   #isDown(): boolean {
-    const { machines, checker, scheduler } = this.#world;
+    const { nodes, checker, scheduler } = this.#world;
     const { signatures } = checker;
     if (this.#outage?.signatures !== signatures) this.#outage = undefined;
-    if (!machines.some((machine) => machine.canSign())) {
+    if (!nodes.some(({ maySign }) => maySign)) {
       this.#outage ??= { sinceMs: scheduler.nowMs, signatures };
     }
     if (!this.#outage) return false;

@@ -13,6 +13,8 @@ export interface Setting {
   readonly seed: number;
   readonly nodes: number;
   readonly isAlone: boolean;
+  /** What the operator chooses. By default they press Enter. */
+  readonly custody?: 'gate';
 }
 
 /** What has become of the machines, whatever Baton reports. */
@@ -30,10 +32,11 @@ export interface Outcome {
 /** A stream of its own, so that a disturbance does not change the world's other draws. */
 const disturbanceStream = 0xd157 * 2 ** 32;
 
-export const beginWatched = async ({ seed, nodes, isAlone }: Setting): Promise<Scene> => {
+export const beginWatched = async (setting: Setting): Promise<Scene> => {
+  const { seed, nodes } = setting;
   const world = new World(seed, nodes);
   const terminal = new Terminal(world);
-  const operator = new Operator(world, terminal, { isAlone });
+  const operator = new Operator(world, terminal, setting);
   await world.start();
   await terminal.baton(toSession('custodian'), ['apply', world.file, '--yes']);
   if (!world.stack.read('config#hub-1#monitored') || world.checker.signatures === 0) {
@@ -46,12 +49,12 @@ export const playToEnd = async ({ world, terminal, operator }: Scene): Promise<O
   const outages = new OutageCheck(world, terminal);
   const gaveUp = await operator.protect((run) => outages.onEnd(run));
   await world.pass(20_000);
-  const { chain, machines, nodes, checker } = world;
+  const { chain, nodes, checker } = world;
   const voters = [0, 1, 2, 3, 4].map((back) => chain.getSigner(chain.head - back));
   return {
     gaveUp,
     silentOutage: outages.violation,
-    able: machines.filter((machine) => machine.canSign()).map(({ name }) => name),
+    able: nodes.filter(({ maySign }) => maySign).map(({ machine }) => machine.name),
     signing: [...new Set(voters.filter(Boolean))],
     doubleSigning: checker.violations,
     plainKeys: nodes.flatMap(({ folder }) => [folder.keyFile, folder.keptFile]).filter(existsSync),

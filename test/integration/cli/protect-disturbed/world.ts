@@ -29,7 +29,12 @@ const describeMachines = (count: number): ValidatorConfig => {
     ...node,
     principal: `arn:aws:sts::123456789012:assumed-role/baton-node-${node.id}/${node.id}`,
   });
-  return { ...config, nodes: config.nodes.slice(0, count).map(withRole) };
+  const [, birch] = config.nodes;
+  const nodes = [
+    ...config.nodes,
+    { ...birch, id: 'i-0ceda00000000003', name: 'cedar' } as NodeConfig,
+  ];
+  return { ...config, nodes: nodes.slice(0, count).map(withRole) };
 };
 
 /** Only `baton protect` needs these replies of the simulator to be as in AWS. */
