@@ -2,7 +2,7 @@ import type { Lanes } from '../../chains/interface/chain.ts';
 import { getChain } from '../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Arbiter, Lane } from '../../core/safety/arbiter.ts';
+import { planRaise, type Arbiter, type Lane } from '../../core/safety/arbiter.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
@@ -14,6 +14,7 @@ import type { Context } from './context.ts';
  */
 
 const maxConcurrency = 20;
+const maxRaiseTries = 5;
 
 type LanePart = { readonly lane?: Lane; readonly part: (watermark: Watermark) => Watermark };
 
@@ -74,6 +75,46 @@ export const readArbiter = async (
     config,
     await forEachLane(config, ({ lane }) => arbiter.read(config.id, undefined, lane)),
   );
+
+/** @throws BatonError ArbiterMissing. */
+export const requireArbiter = async (
+  context: Pick<Context, 'arbiter'>,
+  config: ValidatorConfig,
+): Promise<CombinedArbiter> => {
+  const arbiter = await readArbiter(context, config);
+  if (arbiter) return arbiter;
+  throw new BatonError('ArbiterMissing', `${config.id} has no arbiter: nothing is signed`, {
+    fix: 'baton apply validators.yaml',
+  });
+};
+
+/**
+ * Makes an open lane refuse every duty up to `floor`.
+ * @throws BatonError LeaseUnreachable.
+ */
+export const raiseLane = async (
+  { arbiter }: Pick<Context, 'arbiter'>,
+  { id }: ValidatorConfig,
+  { lane, floor }: { readonly lane: Lane | undefined; readonly floor: Watermark },
+): Promise<void> => {
+  const attempt = attemptId.parse(`raise/${id}`);
+  let cause: unknown;
+  for (let tries = 0; tries < maxRaiseTries; tries += 1) {
+    const raising = planRaise(await arbiter.read(id, undefined, lane), {
+      startingWatermark: floor,
+      attempt,
+    });
+    if (raising === null) return;
+    const result = await arbiter.raise(raising);
+    if (result.outcome === 'done') return;
+    if (result.outcome === 'unknown') cause = result.cause;
+  }
+  throw new BatonError(
+    'LeaseUnreachable',
+    `the watermark of the arbiter of ${id} could not be raised`,
+    { cause, fix: 'Run the same command again.' },
+  );
+};
 
 /**
  * Closes every lane permanently. `earlier` is true if all were closed already.

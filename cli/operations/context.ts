@@ -376,8 +376,8 @@ export const parseFreeText = (text: string, option: string): string =>
     fix: `Shorten ${option}.`,
   });
 
-export const notConfirmed = (): BatonError =>
-  new BatonError('ApprovalInvalid', 'nothing was changed: it was not confirmed', {
+export const notConfirmed = (cause = 'it was not confirmed'): BatonError =>
+  new BatonError('ApprovalInvalid', `nothing was changed: ${cause}`, {
     reason: 'NotConfirmed',
     fix: 'Add --yes to skip the confirmation.',
   });

@@ -94,6 +94,9 @@ export const listRequiredFences = ({
       .map((kind) => ({ node: node.id, kind })),
   );
 
+export const needsNoFence =
+  'An active-active validator needs no fence: its arbiter decides each signature.';
+
 export interface FenceVerdict {
   readonly code: FenceTestCode;
   readonly how: string;

@@ -7,6 +7,7 @@ import {
   type ObstacleCode,
   type ObstacleKind,
 } from './obstacles/kinds.ts';
+import { adviseOnUnlisted, type Subject } from './unlisted-members.ts';
 
 /** One row for each problem that a validator can have: how it is shown, sent and counted. */
 
@@ -48,8 +49,8 @@ export interface ProblemKind {
   readonly shown?: 'never' | 'unlessExplained';
   /** Only an inspection sees it, so it lasts until the next one. */
   readonly isInspected?: boolean;
-  /** For a problem that is the same for every validator. */
-  readonly advice?: Advice;
+  /** For an inspected problem that is not an obstacle. */
+  readonly advise?: (validator: string, subject: Subject) => Advice;
 }
 
 const minuteMs = 60_000;
@@ -147,6 +148,14 @@ const kinds = {
     metric: 'NeedsPerson',
     ignoresPause: true,
   },
+  UnlistedMember: {
+    ...page,
+    concern: 'signing on an unlisted node',
+    metric: 'NeedsPerson',
+    ignoresPause: true,
+    isInspected: true,
+    advise: adviseOnUnlisted,
+  },
   /** Its cause is not that of an outage, so an open incident must not hide it. */
   Distress: { ...page, concern: 'in distress', metric: 'NeedsPerson' },
   GuardSilent: {
@@ -242,10 +251,10 @@ const kinds = {
     alert: { afterMs: noticeDelaysMs.inspection, groupBy: 'code' },
     ignoresPause: true,
     isInspected: true,
-    advice: {
+    advise: () => ({
       text: 'IAM denies the survey a list of users, roles or group members, so Baton cannot check that the approvers still exist. It tries again daily.',
       command: null,
-    },
+    }),
   },
 } as const satisfies Record<string, ProblemKind>;
 

@@ -8,7 +8,7 @@ import { getOngoingOutage } from '../watch/outage.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { Advice } from './kinds.ts';
 import { findLockout, afterResume, restoredTableAdvice } from './lockout.ts';
-import type { NodeView } from './nodes.ts';
+import { isIdle, type NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
 import type { Finding } from './problem.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -58,6 +58,26 @@ const chooseCommand = (
   return isRetried ? `baton explain ${last.execution}` : `baton failover ${validator}`;
 };
 
+const describeStoppedMembers = (
+  { validator, pause }: ValidatorSnapshot,
+  nodes: readonly NodeView[],
+): Finding => {
+  const idle = nodes.find(({ current, drain }) => isIdle(current) && current?.synced && !drain);
+  const parts = {
+    happened: idle
+      ? `No member signs. ${idle.name} is ready, but is not a member.`
+      : 'No member signs.',
+    next: 'Baton starts no failover for an active-active validator, which signs again as soon as one member works.',
+  };
+  return {
+    code: 'Down',
+    level: pause ? 'look' : 'act',
+    text: `${parts.happened} ${parts.next}`,
+    command: idle ? `baton gate add ${validator} ${idle.name}` : `baton gate show ${validator}`,
+    parts,
+  };
+};
+
 /**
  * For a validator that is down or has an unfinished term, with no running execution: what was
  * tried, and how to proceed.
@@ -93,6 +113,7 @@ const describeStall = (
       command: watermarkAdvice ?? wayOut?.command ?? lockout.command,
     };
   }
+  if (snapshot.config?.custody === 'gate') return describeStoppedMembers(snapshot, nodes);
   const happened = [
     distress && `The guard of ${holder.name} reports: ${endWithPeriod(distress)}`,
     attempt,

@@ -1,4 +1,4 @@
-import { hasDistressTrait } from '../compat/legacy-text.ts';
+import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
 import { isHolderSuperseded } from '../failover/readiness/distinct-keys.ts';
 import { endWithPeriod, formatDuration } from '../format.ts';
 import { getLogCommand, getRestartCommand, getUnmaskCommand } from '../guard/installed-facts.ts';
@@ -69,7 +69,10 @@ const checkSigner = (
   // The problem of the standby says that.
   if (lease && isHolderSuperseded(snapshot.reports, lease.holder)) return null;
   if (current.distress !== null) {
-    const text = `The guard of ${name} reports: ${endWithPeriod(current.distress)} On ${name}:`;
+    // No failover follows a member's stop, so it lasts until an operator ends it.
+    const isStopped = config?.custody === 'gate' && reportsDistress(current, 'ValidatorDown');
+    const repair = isStopped ? 'Start its client if it was stopped. Otherwise, on' : 'On';
+    const text = `The guard of ${name} reports: ${endWithPeriod(current.distress)} ${repair} ${name}:`;
     // Only Watch would notice that the planned work has failed.
     const isPlanned = watchAlive === true && hasDistressTrait(current, 'planned');
     const excusedUntilMs = isPlanned ? atMs + watchedForMs : undefined;

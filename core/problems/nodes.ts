@@ -29,6 +29,13 @@ export interface NodeView {
   readonly notReady: string | null;
 }
 
+/** A member's guard has the key, or says why not. So this node is listed, but is no member. */
+export const isIdle = (report: NodeReport | null | undefined): boolean =>
+  report?.signing === false && report.distress === null;
+
+export const formatNode = ({ name, id, drain, text }: NodeView): string =>
+  `  ${name} (${id}): ${drain === null ? '' : `${drain}; `}${text}`;
+
 const formatReport = (report: NodeReport): string =>
   [
     report.signing ? 'gate open' : 'gate closed',

@@ -54,6 +54,13 @@ export const bindToTable = (
   return { table: table.id, voidVersion: previous === null ? 0 : version };
 };
 
+/** Deleting a table and restoring it under the same name takes longer than this. */
+const minRestoreMs = 60_000;
+
+/** How long a guard signs on one read of its membership. */
+export const getMembershipTrustMs = ({ pollMs }: { readonly pollMs: number }): number =>
+  minRestoreMs + pollMs;
+
 export const isAdmitted = (table: TableFacts, admission: MemberAdmission | undefined): boolean =>
   table.restored === null || admission?.table === table.id;
 

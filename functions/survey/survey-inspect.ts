@@ -1,3 +1,4 @@
+import type { MemberIndex } from '../../adapters/aws/stores/members.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
@@ -18,7 +19,9 @@ import {
 } from '../../core/problems/obstacles/surveyed.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
+import { sightUnlisted } from '../../core/problems/unlisted-members.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { readUnlistedMembers } from '../queries/signers.ts';
 import { requireValidatorState } from '../queries/validator-state.ts';
 
 export type InspectDeps =
@@ -52,11 +55,12 @@ const collect = async (checks: Checks): Promise<Sightings> => {
   return { ...sightings, CheckFailed: sightIf(failures.length > 0, { detail, isExpected: true }) };
 };
 
-/** Makes the requests of one survey's inspections. All validators share those to KMS and IAM. */
+/** Makes the requests of one survey's inspections. All validators share the scan, KMS and IAM. */
 export class Inspector {
   readonly #deps: Pick<Deps, InspectDeps>;
   readonly #signal: AbortSignal;
   #keyState: Promise<string | null> | undefined;
+  #memberIndex: Promise<MemberIndex> | undefined;
   #principals: ReturnType<Deps['directory']['read']> | undefined;
   /** By policy, because an account may have thousands of roles to search. */
   readonly #approverChecks = new Map<string, ApproverCheck>();
@@ -91,6 +95,12 @@ export class Inspector {
       this.#approverChecks.get(key) ?? checkApprovers(config.policy, principals, hadQuorum);
     this.#approverChecks.set(key, check);
     return check;
+  }
+
+  async #checkMembers(config: ValidatorConfig): Promise<Sightings> {
+    const signal = this.#signal;
+    const index = (this.#memberIndex ??= this.#deps.records.members.readIndex(signal));
+    return sightUnlisted(await readUnlistedMembers(this.#deps, { config, index, signal }));
   }
 
   async #readClients(config: ValidatorConfig): Promise<Map<string, ClientInfo | undefined>> {
@@ -145,6 +155,9 @@ export class Inspector {
     }
     if (isLeased(snapshot) && canJudgeNodes(snapshot)) {
       Object.assign(checks, this.#checkNodes(snapshot));
+    }
+    if (snapshot.config?.custody === 'gate') {
+      checks['the members'] = this.#checkMembers(snapshot.config);
     }
     checks['the clients'] = this.inspectClients(snapshot);
     const sightings = await collect(checks);

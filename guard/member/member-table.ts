@@ -7,6 +7,7 @@ import {
   bindToTable,
   memberBinding,
   checkMembership,
+  getMembershipTrustMs,
   type MemberAdmission,
   type MemberBinding,
 } from '../../core/safety/member-table.ts';
@@ -15,9 +16,6 @@ import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.
 import type { Timing } from '../../core/safety/timing.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 import { readLastTable } from '../state/table-file.ts';
-
-/** Deleting a table and restoring it under the same name takes longer than this. */
-const minRestoreMs = 60_000;
 
 /** A file that cannot be read counts as naming another table. */
 const unknownBinding: MemberBinding = { table: 'unknown', voidVersion: 0 };
@@ -60,7 +58,7 @@ export class MemberTable {
     const { clock, timing } = this.#options;
     return (
       this.#readMs !== null &&
-      elapsedMs(this.#readMs, clock.monotonicMs()) < minRestoreMs + timing.pollMs
+      elapsedMs(this.#readMs, clock.monotonicMs()) < getMembershipTrustMs(timing)
     );
   }
 

@@ -6,7 +6,7 @@ import type { Table } from './items.ts';
 /** Baton's only scan. It reads the items' keys and nothing else. Errors are the SDK's own. */
 export const listItemNames = async (
   { client, table }: Table,
-  { prefix, signal }: { readonly prefix?: string; readonly signal?: AbortSignal },
+  { prefix, signal }: { readonly prefix?: string; readonly signal?: AbortSignal | undefined },
 ): Promise<string[]> => {
   const names: string[] = [];
   let start: Item | undefined;

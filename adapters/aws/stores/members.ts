@@ -1,8 +1,13 @@
 import { member, type Member, type ExpectedMemberVersion } from '../../../core/guard/member.ts';
+import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
-import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
+import { nodeId, type NodeId, type ValidatorId } from '../../../core/safety/ids.ts';
 import { memberAdmission, type MemberAdmission } from '../../../core/safety/member-table.ts';
-import { absent, itemKeys, putItem, readParsed, type Table } from './items.ts';
+import { listItemNames } from './item-names.ts';
+import { absent, itemKeys, putItem, readParsed, unreachable, type Table } from './items.ts';
+
+/** For each validator, the nodes that have a membership, also one that has ended. */
+export type MemberIndex = ReadonlyMap<string, readonly NodeId[]>;
 
 const admissionKey = (validator: ValidatorId, node: NodeId): string =>
   `${itemKeys.member(validator, node)}#table`;
@@ -21,6 +26,29 @@ export class MemberStore {
       validator,
       node,
     });
+  }
+
+  /** Scans the table. @throws BatonError LeaseUnreachable, with the reason AccessDenied for a role that may not. */
+  async readIndex(signal?: AbortSignal): Promise<MemberIndex> {
+    const names = await listItemNames(this.#table, { prefix: 'member#', signal }).catch(
+      (cause: unknown) => {
+        if ((cause as Error).name !== 'AccessDeniedException') {
+          throw unreachable('list the members', cause);
+        }
+        throw new BatonError(
+          'LeaseUnreachable',
+          'you may not list the members (dynamodb:Scan), so Baton cannot check who may sign',
+          { reason: 'AccessDenied', cause, fix: 'Use the custodian role.' },
+        );
+      },
+    );
+    const index = new Map<string, NodeId[]>();
+    for (const name of names) {
+      const [, validator = '', node, suffix] = name.split('#');
+      const id = nodeId.safeParse(node).data;
+      if (id && suffix === undefined) index.set(validator, [...(index.get(validator) ?? []), id]);
+    }
+    return index;
   }
 
   /** A consistent read. @throws as `read`. */

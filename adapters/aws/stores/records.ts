@@ -14,6 +14,7 @@ import { MonitoredRecords } from './monitored-records.ts';
 import { MoveBatches } from './move-batches.ts';
 import { nodeRecords } from './node-records.ts';
 import { OrderRecords } from './order-records.ts';
+import { MemberStore } from './members.ts';
 import { PastConfigs } from './past-configs.ts';
 import { Reservations } from './reservations.ts';
 import { termKeyRecords } from './term-keys.ts';
@@ -45,6 +46,7 @@ export const createRecords = (table: Table) => {
     reservations: new Reservations(table),
     votes: new VoteLog(table),
     past: new PastConfigs(table),
+    members: new MemberStore(table),
     vaults,
     unusedBoxes: new UnusedBoxes(table),
     readVault(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {

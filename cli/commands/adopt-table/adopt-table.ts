@@ -3,7 +3,6 @@ import { describeRestore } from '../../../adapters/aws/stores/table.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { hasSigningKey } from '../../../core/guard/member.ts';
 import { reportsDistress, findVoidNodes } from '../../../core/compat/legacy-text.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
@@ -18,6 +17,7 @@ import {
 } from '../../../core/safety/table-identity.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { formatDuty } from '../../../core/safety/watermark.ts';
+import { readMembers, type Signer } from '../../../functions/queries/signers.ts';
 import { readPlacedReports } from '../../../functions/queries/table-identity.ts';
 import { checkAdmission, requireSilentKeys } from '../../operations/admission/admit.ts';
 import type { AdmissionRequest } from '../../../core/admission/plan.ts';
@@ -56,7 +56,9 @@ interface ValidatorInTable {
   readonly lease: Lease | undefined;
   readonly reports: Readonly<Record<string, ReportWithTable | undefined>>;
   /** Active-active: the nodes whose membership is void in this table. */
-  readonly voidMembers: readonly ValidatorConfig['nodes'][number][];
+  readonly voidMembers: readonly Signer[];
+  /** Active-active: a member that is missing from the nodes, and may use the previous table. */
+  readonly unlisted: Signer | undefined;
 }
 
 const readMs = durationMs(10_000);
@@ -124,14 +126,15 @@ const readValidator = async (
     context.lease.read(config.id, signal),
     readPlacedReports(context, config, signal),
   ]);
+  const members = config.custody === 'gate' ? await readMembers(context, { config }) : [];
   const voidMembers = [];
-  for (const node of config.custody === 'gate' ? config.nodes : []) {
-    if (!hasSigningKey(await context.members.read(config.id, node.id, signal))) continue;
+  for (const node of members.filter(({ isListed }) => isListed)) {
     const admission = await context.members.readAdmission(config.id, node.id, signal);
     if (!isAdmitted(table, admission) || reportsDistress(reports[node.id], 'TableReplaced'))
       voidMembers.push(node);
   }
-  return { config, lease, reports, voidMembers };
+  const unlisted = members.find(({ isListed }) => !isListed);
+  return { config, lease, reports, voidMembers, unlisted };
 };
 
 /** A closed arbiter signs nothing in either table, so there is nothing to adopt. */
@@ -256,10 +259,13 @@ const findMissing = (nodes: AdoptionStatus['nodes']): string | undefined =>
  * table. It then needs a new term.
  */
 const findNextCommand = (
-  { config, lease, reports, voidMembers }: ValidatorInTable,
+  { config, lease, reports, voidMembers, unlisted }: ValidatorInTable,
   nodes: AdoptionStatus['nodes'],
   file: string,
 ): string | null => {
+  if (unlisted) {
+    return `add the member ${unlisted.id} to the nodes in ${file}, then: baton apply ${file} && baton adopt-table ${file}`;
+  }
   const missing = findMissing(nodes);
   if (missing !== undefined) {
     const command = config.custody === 'gate' ? `adopt-table ${file}` : `status ${config.id}`;
@@ -383,10 +389,12 @@ export const adoptTable = async (
       }),
   );
   // A raised arbiter is safe only if no member can still sign through the previous table.
-  const toRaise = unadopted.filter(({ config }) =>
-    statuses.some(
-      ({ validator, nodes }) => validator === config.id && findMissing(nodes) === undefined,
-    ),
+  const toRaise = unadopted.filter(
+    ({ config, unlisted }) =>
+      !unlisted &&
+      statuses.some(
+        ({ validator, nodes }) => validator === config.id && findMissing(nodes) === undefined,
+      ),
   );
   const leased = entries.filter(({ config }) => config.custody === 'release');
   const adopting = [...leased, ...toRaise].map(({ config }) => config.id);

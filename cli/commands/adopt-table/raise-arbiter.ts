@@ -2,44 +2,13 @@ import { getDutyNumbering } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { planRaise, type Lane } from '../../../core/safety/arbiter.ts';
-import { attemptId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { chooseStartingWatermark } from '../../../core/safety/starting-watermark.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { forEachLane } from '../../operations/arbiter-lanes.ts';
+import { forEachLane, raiseLane } from '../../operations/arbiter-lanes.ts';
 import type { Context } from '../../operations/context.ts';
 
 type RaiseContext = Pick<Context, 'arbiter' | 'chains' | 'clock'>;
-
-const maxTries = 5;
-
-const raiseLane = async (
-  { arbiter }: RaiseContext,
-  { id }: ValidatorConfig,
-  { lane, floor }: { readonly lane: Lane | undefined; readonly floor: Watermark },
-): Promise<void> => {
-  const attempt = attemptId.parse(`adopt/${id}`);
-  let cause: unknown;
-  for (let tries = 0; tries < maxTries; tries += 1) {
-    const raising = planRaise(await arbiter.read(id, undefined, lane), {
-      startingWatermark: floor,
-      attempt,
-    });
-    if (raising === null) return;
-    const result = await arbiter.raise(raising);
-    if (result.outcome === 'done') return;
-    if (result.outcome === 'unknown') cause = result.cause;
-  }
-  throw new BatonError(
-    'LeaseUnreachable',
-    `the watermark of the arbiter of ${id} could not be raised`,
-    {
-      cause,
-      fix: 'Run the same command again.',
-    },
-  );
-};
 
 /**
  * Raises a restored arbiter above every duty that was signed through the previous table. Call it

@@ -7,9 +7,11 @@ import { nodeName, type ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { requireNoOwnKey } from '../../../core/failover/readiness/own-key.ts';
+import { formatDuration } from '../../../core/format.ts';
 import { reportsSetting } from '../../../core/guard/settings-digest.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { isEnded, type Lease } from '../../../core/safety/lease.ts';
+import { getMembershipTrustMs } from '../../../core/safety/member-table.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import {
@@ -18,12 +20,14 @@ import {
   maxOfKind,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
+import { readMemberships, type Membership } from '../../../functions/queries/signers.ts';
 import { requireSameTable } from '../../../functions/queries/table-identity.ts';
 import { readClaims } from '../../operations/admission/owners.ts';
 import { requireAdoptedTable } from '../../operations/adopted-table.ts';
 import { readArbiter } from '../../operations/arbiter-lanes.ts';
 import type { Context } from '../../operations/context.ts';
 import { formatRenewCommand } from '../../operations/move/renew.ts';
+import { pollUntil } from '../../operations/nodes/step.ts';
 import { readHead, requireEstimate } from '../../operations/retire/final-watermark.ts';
 import { isKeySetStale, listKeys, listPublicKeys } from '../../operations/seal/chain-keys.ts';
 
@@ -84,18 +88,38 @@ const mayStillSign = ({ removed }: Removal, node: NodeId, fix: string): BatonErr
     { fix },
   );
 
+/** A removed member signs until its guard reads that, or gives up on its last read. */
+const waitForFormerMember = async (
+  context: Context,
+  { id: validator, timing }: ValidatorConfig,
+  { id, name, member }: Membership,
+): Promise<void> => {
+  const sinceMs = Math.max(0, context.clock.epochMs() - member.atMs);
+  const limitMs = getMembershipTrustMs(timing) - sinceMs;
+  const maySign = async (): Promise<boolean> =>
+    (await context.records.readReport(validator, id))?.signing === true;
+  if (limitMs <= 0 || !(await maySign())) return;
+  context.output.progress(`Waiting up to ${formatDuration(limitMs)} for ${name} to stop signing.`);
+  await pollUntil(context, limitMs, maySign, (signs) => !signs);
+};
+
 /** The lanes stay open, so that a key can return. */
 const readLanes = async (context: Context, removal: Removal): Promise<Watermark> => {
   const { config, removed, vault } = removal;
   const { reports } = await requireAdoptedTable(context, config);
   const before = await readArbiter(context, removed);
   if (before?.phase === 'closed') return before.watermark;
-  for (const { id, name } of config.nodes) {
-    const sealed = (await context.members.read(config.id, id))?.sealed;
+  const memberships = await readMemberships(context, { config });
+  for (const { id, name, isListed, member } of memberships) {
+    if (!member.sealed) continue;
     const build = reports[id]?.build ?? '';
     const hasFollowed = reportsSetting(build, 'chain.publicKeys', listPublicKeys(config));
-    if (!sealed || (isReleaseOf(sealed, vault) && hasFollowed)) continue;
-    throw mayStillSign(removal, id, `${applyAgain}, or: baton gate remove ${config.id} ${name}`);
+    if (isReleaseOf(member.sealed, vault) && hasFollowed) continue;
+    const remove = `baton gate remove ${config.id} ${name}`;
+    throw mayStillSign(removal, id, isListed ? `${applyAgain}, or: ${remove}` : remove);
+  }
+  for (const ended of memberships.filter(({ member }) => !member.sealed)) {
+    await waitForFormerMember(context, config, ended);
   }
   const arbiter = await readArbiter(context, removed);
   if (arbiter) return arbiter.watermark;

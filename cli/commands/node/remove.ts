@@ -1,14 +1,13 @@
 import { registry } from '../../../chains/registries/chains.ts';
-import { hashJson } from '../../../core/canonical.ts';
 import { checkValidator } from '../../../core/config/check.ts';
 import { hasId } from '../../../core/config/draft.ts';
 import { listDrainedMachines } from '../../../core/drain/record.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { hasSigningKey } from '../../../core/guard/member.ts';
 import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import { listPrepared } from '../../../functions/queries/monitored.ts';
+import { readSigners } from '../../../functions/queries/signers.ts';
 import { readNodesConfig } from '../../../functions/queries/validator.ts';
 import { requireRemovable } from '../../operations/admission/handed-over.ts';
 import { type Context, requireYes } from '../../operations/context.ts';
@@ -45,6 +44,7 @@ import { deploySite, machineRole, listSites } from '../../operations/nodes/sites
 import { runStep } from '../../operations/nodes/step.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { diffValidator } from '../../operations/plan/changes.ts';
+import { describeSigner } from '../../operations/plan/leaving-signers.ts';
 import { replaceConfig } from '../../operations/apply/write.ts';
 import type { nodeJson } from '../../operations/nodes/json.ts';
 
@@ -57,26 +57,18 @@ const maxConcurrency = 20;
 
 /** A node that may sign must stay within reach of a fence. @throws BatonError StillInUse. */
 const requireStandby = async (context: Context, entry: NodeEntry): Promise<void> => {
-  const {
-    config: { id },
-    node,
-  } = entry;
+  const { id } = entry.config;
   if (await context.records.past.retirement(id)) return;
-  const inUse = (reason: string, fix: string): BatonError =>
-    new BatonError('StillInUse', `${entryLabel(entry)} ${reason}`, { fix });
-  const lease = await context.lease.read(id);
-  if (lease?.holder === node.id) {
-    throw inUse(
-      'is the holder',
-      `baton switchover ${id}, or to end its protection: baton retire ${id}`,
-    );
-  }
-  if (lease?.candidate === node.id && lease.phase !== 'HELD') {
-    throw inUse('is about to take over', `baton status ${id}`);
-  }
-  if (hasSigningKey(await context.members.read(id, node.id))) {
-    throw inUse('is a member', `baton gate remove ${id} ${node.name}`);
-  }
+  const stored = await context.records.readConfig(id);
+  // The file may list a member that the stored configuration lacks.
+  const config = { ...entry.config, custody: stored?.config.custody ?? entry.config.custody };
+  const signers = await readSigners(context, { config, allowsPartial: true });
+  const signer = signers.find((found) => found.id === entry.node.id);
+  if (!signer) return;
+  const { reason, step } = describeSigner(id, signer);
+  throw new BatonError('StillInUse', `${entryLabel(entry)} ${reason}`, {
+    fix: signer.role === 'holder' ? `${step}, or to end its protection: baton retire ${id}` : step,
+  });
 };
 
 /** Changes only the stored configuration, so other edits of the file wait for their own apply. */
@@ -86,15 +78,12 @@ export const removeFromConfig = async (context: Context, entry: NodeEntry): Prom
   if (!stored || nodes.length === stored.config.nodes.length) return;
   const holder = (nodes.find(({ name }) => name === stored.config.holder) ?? nodes[0])?.name ?? '';
   const config = checkValidator({ ...stored.config, nodes, holder }, registry);
-  await replaceConfig(context, {
-    ...(await diffValidator(context, config)).change,
-    storedHash: stored.hash,
-  });
   try {
-    await requireStandby(context, entry);
+    const { change } = await diffValidator(context, config);
+    await replaceConfig(context, { ...change, storedHash: stored.hash });
   } catch (error) {
-    // A failover chose this node just before the write.
-    await context.records.writeConfig(stored.config, { over: hashJson(config) });
+    // If a failover has just chosen this node, this command's own refusal says so.
+    await requireStandby(context, entry);
     throw error;
   }
 };

@@ -14,7 +14,7 @@ import {
   worstFirst,
 } from '../../../core/view/fleet.ts';
 import type { MonitoredSnapshot } from '../../../core/view/monitored-status.ts';
-import type { NodeView } from '../../../core/problems/nodes.ts';
+import { formatNode } from '../../../core/problems/nodes.ts';
 import { formatPendingRequest } from '../../../core/problems/pending-request.ts';
 import { describeAway, returnCommand, summarizeAway } from '../../../core/view/preferred.ts';
 import type { ValidatorSnapshot } from '../../../core/problems/snapshot.ts';
@@ -124,9 +124,6 @@ const formatAway = ({ away, validator }: ValidatorStatus): string[] => {
     away.notReady === null ? [formatNext(`${returnCommand} ${validator}`, { indent: 4 })] : [];
   return [`  ${describeAway(away)}`, ...next];
 };
-
-const formatNode = ({ name, id, drain, text }: NodeView): string =>
-  `  ${name} (${id}): ${drain === null ? '' : `${drain}; `}${text}`;
 
 const formatLastMove = ({ last, lastDownMs }: ValidatorStatus): string[] =>
   last === null || lastDownMs === null

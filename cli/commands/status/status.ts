@@ -1,8 +1,11 @@
 import { setMaxListeners } from 'node:events';
+import type { MemberIndex } from '../../../adapters/aws/stores/members.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { hasNodes, type ValidatorConfig } from '../../../core/config/config.ts';
 import { getUpcomingMove } from '../../../core/failover/requests/planned-move.ts';
-import { describeFences } from '../../../core/fleet/fence-test.ts';
+import { describeFences, needsNoFence } from '../../../core/fleet/fence-test.ts';
+import type { Sightings } from '../../../core/problems/obstacles/obstacle.ts';
+import { sightUnlisted } from '../../../core/problems/unlisted-members.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { buildMonitoredStatus } from '../../../core/view/monitored-status.ts';
@@ -11,6 +14,7 @@ import { downSince, countMissed } from '../../../core/view/signing-status.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../../core/view/status.ts';
 import { readDrainViews } from '../../../functions/queries/drain-views.ts';
 import { listMonitored, readMonitoredSnapshots } from '../../../functions/queries/monitored.ts';
+import { readUnlistedMembers } from '../../../functions/queries/signers.ts';
 import { maxWatchShards, readSnapshots } from '../../../functions/queries/snapshot.ts';
 import { readConfirmedSwitches } from '../../../functions/queries/switches.ts';
 import { requireAnyConfig, requireConfig } from '../../../functions/queries/validator.ts';
@@ -32,31 +36,53 @@ type ValidatorJson = Extract<
   { validators: unknown }
 >['validators'][number];
 
+type UnlistedCheck = (config: ValidatorConfig | undefined) => Promise<Sightings>;
+
 const readMs = durationMs(60_000);
 const maxConcurrency = 500;
 
 const readFences = async (
   { fenceTests, records, clock }: Context,
   config: ValidatorConfig | undefined,
-): Promise<StatusEntry['fences']> =>
-  config
+): Promise<StatusEntry['fences']> => {
+  if (config?.custody === 'gate') return { ok: true, sentence: needsNoFence };
+  return config
     ? Promise.all([fenceTests.read(config.id), readConfirmedSwitches({ records }, config)]).then(
         ([record, confirmedSwitches]) =>
           describeFences({ config, record, confirmedSwitches }, clock.epochMs()),
         logAndReturn(`Reading the fence test of ${config.id}`, null),
       )
     : null;
+};
 
-const readEntry = async (context: Context, snapshot: ValidatorSnapshot): Promise<StatusEntry> => {
+/** Only a custodian may scan for them. The survey's notes stand in for a check that fails. */
+const createUnlistedCheck = ({ records }: Context, signal: AbortSignal): UnlistedCheck => {
+  let index: Promise<MemberIndex> | undefined;
+  return async (config) => {
+    if (config?.custody !== 'gate') return {};
+    index ??= records.members.readIndex(signal);
+    return readUnlistedMembers({ records }, { config, index, signal }).then(
+      sightUnlisted,
+      logAndReturn(`Listing the members of ${config.id}`, {}),
+    );
+  };
+};
+
+const readEntry = async (
+  context: Context,
+  snapshot: ValidatorSnapshot,
+  checkUnlisted: UnlistedCheck,
+): Promise<StatusEntry> => {
   const { records, clock } = context;
   const { validator, config } = snapshot;
-  const [planned, fences] = await Promise.all([
+  const [planned, fences, unlisted] = await Promise.all([
     records.readPlanned(validator),
     readFences(context, config),
+    checkUnlisted(config),
   ]);
   return {
     snapshot,
-    view: buildValidatorStatus(snapshot),
+    view: buildValidatorStatus(snapshot, unlisted),
     planned: getUpcomingMove(planned, clock.epochMs()),
     fences,
   };
@@ -151,8 +177,9 @@ export const status = async (
   // The fleet lists this validator, but its configuration is missing.
   const unconfigured = snapshots.find(({ config, readErrors }) => !config && !readErrors.error);
   if (unconfigured) await requireConfig(context, unconfigured.validator);
+  const checkUnlisted = createUnlistedCheck(baseContext, signal);
   const [entries, held, monitoredSnapshots] = await Promise.all([
-    Promise.all(snapshots.map((snapshot) => readEntry(context, snapshot))),
+    Promise.all(snapshots.map((snapshot) => readEntry(context, snapshot, checkUnlisted))),
     name === undefined
       ? describeHeldBack(
           context,

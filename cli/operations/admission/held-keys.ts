@@ -5,6 +5,7 @@ import { narrowToKeys, withoutKeys } from '../../../core/admission/keys.ts';
 import type { KeyPlan } from '../../../core/admission/plan.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { ReleasedKey } from '../../../core/safety/term-keys.ts';
+import { readMembers } from '../../../functions/queries/signers.ts';
 import type { Context } from '../context.ts';
 import { listKeys, listPublicKeys } from '../seal/chain-keys.ts';
 import { explainsSignatures } from './own-signer.ts';
@@ -13,17 +14,13 @@ import type { SelectedKey } from './select-key.ts';
 /** A removed key leaves only with the holder's next term. Until then, listing it again adds no signer. */
 
 /** Empty during a fence, because the holder may have stopped. */
-const readReleases = async (
-  { lease: leases, members }: Context,
-  { id, custody, nodes }: ValidatorConfig,
-): Promise<ReleasedKey[]> => {
-  if (custody === 'gate') {
-    const all = await Promise.all(nodes.map((node) => members.read(id, node.id)));
-    return all.flatMap((member) =>
-      member?.sealed ? { term: member.version, sealed: member.sealed } : [],
+const readReleases = async (context: Context, config: ValidatorConfig): Promise<ReleasedKey[]> => {
+  if (config.custody === 'gate') {
+    return (await readMembers(context, { config })).flatMap(({ member }) =>
+      member.sealed ? { term: member.version, sealed: member.sealed } : [],
     );
   }
-  const lease = await leases.read(id);
+  const lease = await context.lease.read(config.id);
   if (!lease?.sealed || lease.term !== lease.releasedTerm) return [];
   return [{ term: lease.term, sealed: lease.sealed }];
 };

@@ -21,12 +21,28 @@ import {
 import { forEachLane } from '../arbiter-lanes.ts';
 import { releaseKey, type Context } from '../context.ts';
 import type { Change } from '../plan/changes.ts';
+import { requireSignersListed } from '../plan/leaving-signers.ts';
 import { checkFarWatermark, checkLowWatermark, type FarWatermark } from '../plan/watermarks.ts';
 import { requireNoPendingOrder } from '../../../functions/queries/power-orders.ts';
 
 /** The writes of `apply`. A key reaches a lease or an arbiter only with an admission. */
 
 const firstTerm = 1 as Term;
+
+/** A failover or `gate add` may have chosen a node just before the write that dropped it. */
+const restoreIfSignerLeft = async (
+  context: Context,
+  before: ValidatorConfig,
+  after: ValidatorConfig,
+): Promise<void> => {
+  if (before.nodes.every(({ id }) => after.nodes.some((node) => node.id === id))) return;
+  try {
+    await requireSignersListed(context, { before, after });
+  } catch (error) {
+    await context.records.writeConfig(before, { over: hashJson(after) });
+    throw error;
+  }
+};
 
 /**
  * Replaces only the configuration that the plan showed. One that was written in the meantime stays.
@@ -38,7 +54,10 @@ export const replaceConfig = async (
 ): Promise<void> => {
   if (replaced && storedHash !== hashJson(config))
     await context.records.past.savePrevious(replaced, config);
-  if (await context.records.writeConfig(config, { over: storedHash })) return;
+  if (await context.records.writeConfig(config, { over: storedHash })) {
+    if (replaced) await restoreIfSignerLeft(context, replaced, config);
+    return;
+  }
   const done =
     written.length === 0 ? 'nothing was written' : `already written: ${written.join('; ')}`;
   throw new BatonError(

@@ -25,7 +25,11 @@ const diagnoseProblem = (validator: ValidatorId, problem: TrackedProblem): Diagn
   const remedy = remedies[code];
   if (remedy === undefined) return null;
   if (!isObstacleCode(code)) {
-    return diagnose('unchecked', problemKinds[code].advice?.text ?? code, remedy);
+    return diagnose(
+      'unchecked',
+      problemKinds[code].advise?.(validator, problem).text ?? code,
+      remedy,
+    );
   }
   const { blocks, text } = describeObstacle(validator, { ...problem, code });
   return diagnose(blocks ? 'fail' : 'warn', text, remedy);

@@ -11,6 +11,7 @@ import {
   listFailedFences,
   describeFences,
   listRequiredFences,
+  needsNoFence,
   type FenceTestRecord,
 } from '../../../core/fleet/fence-test.ts';
 import { withoutUnconfirmed } from './check-switches.ts';
@@ -22,6 +23,8 @@ import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import type { EpochMs } from '../../../core/safety/time.ts';
+import { adviseOnUnlisted } from '../../../core/problems/unlisted-members.ts';
+import type { Signer } from '../../../functions/queries/signers.ts';
 import { formatWhoMaySign } from '../../../core/view/signing-status.ts';
 import {
   fail,
@@ -60,6 +63,8 @@ export interface ValidatorReading {
   readonly caller: Observed<string>;
   readonly config: Observed<ValidatorConfig | undefined>;
   readonly lease: Observed<Lease | undefined>;
+  /** The members that are missing from its nodes. */
+  readonly unlisted?: Observed<readonly Signer[]> | undefined;
   /** Undefined without a configuration. */
   readonly state: StoredState | undefined;
   /** Watch's last verdict. */
@@ -74,11 +79,22 @@ export interface ValidatorReading {
   readonly reports: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
 }
 
-const checkLease = ({ validator, lease }: ValidatorReading, state: StoredState): Diagnosis =>
-  checkObserved(lease, `baton status ${validator}`, (found) => {
+const checkMembers = (
+  { validator, unlisted = { value: [] } }: ValidatorReading,
+  signer: string,
+): Diagnosis =>
+  checkObserved(unlisted, `baton gate show ${validator}`, ([member]) => {
+    if (!member) return ok(signer);
+    const { text, command } = adviseOnUnlisted(validator, { node: member.name, detail: member.id });
+    return fail(text, command);
+  });
+
+const checkLease = (reading: ValidatorReading, state: StoredState): Diagnosis =>
+  checkObserved(reading.lease, `baton status ${reading.validator}`, (found) => {
+    const { validator } = reading;
     const { config } = state;
     const signer = formatWhoMaySign({ config, lease: found });
-    if (config.custody === 'gate') return ok(signer);
+    if (config.custody === 'gate') return checkMembers(reading, signer);
     if (!found) return fail(signer, 'baton apply validators.yaml');
     const holder = config.nodes.find(({ id }) => id === found.holder);
     if (!holder) {
@@ -143,9 +159,7 @@ const checkFences = (
   config: ValidatorConfig,
   nowMs: EpochMs,
 ): Diagnosis => {
-  if (config.custody === 'gate') {
-    return ok('An active-active validator needs no fence: closing the arbiter ends all signing.');
-  }
+  if (config.custody === 'gate') return ok(needsNoFence);
   const next = `baton fence-test ${validator}`;
   return checkObserved(fenceTest, next, (record) => {
     const tested = withoutUnconfirmed(config, record);

@@ -9,6 +9,7 @@ import type { ValidatorReading } from './check-validator.ts';
 import { observedValue, type Observed } from '../../../core/observed.ts';
 import { observe, readMachines } from './read.ts';
 import type { ValidatorFacts } from '../stack/stack-reader.ts';
+import { readUnlistedMembers } from '../../../functions/queries/signers.ts';
 import { readValidatorState } from '../../../functions/queries/validator-state.ts';
 import { readVerdict } from '../../../functions/queries/reading.ts';
 import { observeFact } from './finding.ts';
@@ -51,6 +52,15 @@ export const readValidator = async (
   ]);
   const loaded = observedValue(config);
   const machines = loaded && (await readMachines(context, loaded));
+  const unlisted =
+    loaded &&
+    (await observe(
+      readUnlistedMembers(context, {
+        config: loaded,
+        allowsPartial: true,
+        signal: clock.timeout(readMs),
+      }),
+    ));
   const query = {
     readLoads: options.readLoads,
     known: 'value' in lease ? { lease: lease.value } : {},
@@ -65,6 +75,7 @@ export const readValidator = async (
     caller,
     config,
     lease,
+    unlisted,
     fenceTest,
     vault,
     state,

@@ -1,21 +1,22 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasSigningKey, memberTerm, nextVersion, type Member } from '../../../core/guard/member.ts';
 import { reportsDistress } from '../../../core/compat/legacy-text.ts';
+import type { NodeView } from '../../../core/problems/nodes.ts';
 import { isAdmitted } from '../../../core/safety/member-table.ts';
-import type { NodeReport } from '../../../core/safety/report.ts';
 import { formatDuty } from '../../../core/safety/watermark.ts';
+import { readMemberships, type Signer } from '../../../functions/queries/signers.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { checkExistingKeys, requireSilentKeys } from '../admission/admit.ts';
 import { requireNoKeyOnNodes } from '../admission/handed-over.ts';
 import { explainsSignatures } from '../admission/own-signer.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
-import { closeLanes, readArbiter, type CombinedArbiter } from '../arbiter-lanes.ts';
-import { nodeLabel, parseValidator, releaseKey, type Context } from '../context.ts';
+import { closeLanes, readLastLane, requireArbiter } from '../arbiter-lanes.ts';
+import { notConfirmed, parseValidator, releaseKey, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
-import { checkFarWatermark } from '../plan/watermarks.ts';
 import type { gateJson } from './json.ts';
+import { readMembersView, type MembersView } from './members-view.ts';
+import { showGate } from './show.ts';
 import { requireNoPendingOrder } from '../../../functions/queries/power-orders.ts';
 
 /**
@@ -54,73 +55,6 @@ const requireNode = (
   });
 };
 
-/** @throws BatonError ArbiterMissing. */
-const requireArbiter = async (
-  context: Context,
-  config: ValidatorConfig,
-): Promise<CombinedArbiter> => {
-  const arbiter = await readArbiter(context, config);
-  if (arbiter) return arbiter;
-  throw new BatonError('ArbiterMissing', `${config.id} has no arbiter: nothing is signed`, {
-    fix: 'baton apply validators.yaml',
-  });
-};
-
-const describeMember = (member: Member | undefined, report: NodeReport | undefined): string => {
-  if (!hasSigningKey(member)) return 'no member';
-  if (!report) return 'member; its guard has never reported';
-  const signs = member?.kmsKey === undefined ? 'signs' : 'signs with the key in KMS';
-  const activity = report.signing ? signs : 'has no key yet';
-  return `member, ${activity}${report.synced ? '' : ', not synced'}${report.distress === null ? '' : `: ${report.distress}`}`;
-};
-
-const show = async (
-  context: Context,
-  config: ValidatorConfig,
-): Promise<CommandResult<typeof gateJson>> => {
-  const arbiter = await requireArbiter(context, config);
-  const nodes = await Promise.all(
-    config.nodes.map(async ({ id, name }) => ({
-      id,
-      name,
-      member: await context.members.read(config.id, id),
-      report: await context.records.readReport(config.id, id),
-    })),
-  );
-  const head = await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
-  const far = head === null ? null : checkFarWatermark({ config }, arbiter.watermark, head);
-  const source =
-    arbiter.claimed === null
-      ? 'from its starting watermark and its claims'
-      : `claimed by ${nodeLabel(config, arbiter.claimed.signer)}`;
-  return {
-    lines: [
-      `${config.id}: the arbiter is ${arbiter.phase}; ${formatDuty(arbiter.watermark)}, ${source}`,
-      ...(far
-        ? [`  ${far.sentence} See docs/runbooks/FailoverFailed.md#a-record-far-above-the-head.`]
-        : []),
-      ...nodes.map(
-        ({ id, member, report }) => `  ${nodeLabel(config, id)}: ${describeMember(member, report)}`,
-      ),
-    ],
-    json: {
-      validator: config.id,
-      phase: arbiter.phase,
-      watermark: arbiter.watermark,
-      signer: arbiter.claimed?.signer ?? null,
-      writes: arbiter.writes,
-      nodes: nodes.map(({ id, name, member, report }) => ({
-        id,
-        name,
-        member: hasSigningKey(member),
-        signing: report?.signing ?? null,
-        synced: report?.synced ?? null,
-        distress: report?.distress ?? null,
-      })),
-    },
-  };
-};
-
 /** Replaces only the version that was read. @throws BatonError StaleTerm. */
 export const writeMember = async (
   context: Context,
@@ -132,6 +66,25 @@ export const writeMember = async (
     'StaleTerm',
     `somebody else changed the membership of ${next.node} in the meantime`,
     { reason: 'ConcurrentChange', fix: `baton gate show ${next.validator}` },
+  );
+};
+
+const endMembership = async (context: Context, before: Member): Promise<void> => {
+  const { validator, node } = before;
+  const author = { by: await context.whoAmI(), atMs: context.clock.epochMs() };
+  const ended = { validator, node, version: nextVersion(before), sealed: null, ...author };
+  await writeMember(context, ended, before);
+};
+
+/** `apply` checks the members after its write too, so one of two racing commands sees the other. */
+const requireStillListed = async (context: Context, member: Member): Promise<void> => {
+  const stored = await context.records.readConfig(member.validator);
+  if (stored?.config.nodes.some(({ id }) => id === member.node)) return;
+  await endMembership(context, member);
+  throw new BatonError(
+    'PlanChanged',
+    `somebody removed ${member.node} from the nodes of ${member.validator} in the meantime, so it is not a member`,
+    { fix: `baton gate show ${member.validator}` },
   );
 };
 
@@ -171,7 +124,7 @@ export const addMember = async (
       'ArbiterClosed',
       `the arbiter of ${config.id} is closed: a member would sign nothing`,
       {
-        fix: 'Enrol the validator again under another id: docs/advanced.md#active-active-signing.',
+        fix: 'To run the key again, follow docs/advanced.md#leave-active-active.',
       },
     );
   }
@@ -189,19 +142,16 @@ export const addMember = async (
     };
   }
   const key = await prepareMemberKey(context, config, node, nextVersion(before));
-  const by = await context.whoAmI();
-  await writeMember(
-    context,
-    {
-      validator: config.id,
-      node: node.id,
-      version: nextVersion(before),
-      ...key,
-      by,
-      atMs: context.clock.epochMs(),
-    },
-    before,
-  );
+  const member = {
+    validator: config.id,
+    node: node.id,
+    version: nextVersion(before),
+    ...key,
+    by: await context.whoAmI(),
+    atMs: context.clock.epochMs(),
+  };
+  await writeMember(context, member, before);
+  await requireStillListed(context, member);
   // Written last, so that the guard never mistakes a membership from the backup for a valid one.
   if (!admitted) await context.members.writeAdmission(config.id, node.id, { table: table.id });
   const action = config.kmsKey === undefined ? 'opens the key' : 'checks the key in KMS';
@@ -213,43 +163,57 @@ export const addMember = async (
   };
 };
 
+const signsNow = ({ current }: NodeView): boolean =>
+  current !== null && current.signing && current.synced && current.distress === null;
+
+/** Whether the validator may stop signing without this member. */
+const isLastLive = (
+  { members, nodes, reports }: MembersView,
+  { id, isListed }: Signer,
+): boolean => {
+  const isDown =
+    isListed &&
+    (!reports[id]?.signing || nodes.some((node) => node.id === id && node.guard === 'silent'));
+  const others = nodes.filter(
+    (node) => node.id !== id && members.some((member) => member.id === node.id),
+  );
+  return !isDown && !others.some(signsNow);
+};
+
 const remove = async (
   context: Context,
   config: ValidatorConfig,
   name: string | undefined,
+  { yes }: GateOptions,
 ): Promise<CommandResult<typeof gateJson>> => {
-  const node = requireNode(config, name);
-  const before = await context.members.read(config.id, node.id);
-  if (!hasSigningKey(before)) {
-    return {
-      lines: [`${node.name} is not a member of ${config.id}.`],
-      json: { validator: config.id, node: node.id, member: false },
-    };
+  const memberships = await readMemberships(context, { config, allowsPartial: true });
+  const found = memberships.find((node) => node.name === name || node.id === name);
+  const node = found ?? requireNode(config, name);
+  const json = { validator: config.id, node: node.id, member: false };
+  if (!found || !hasSigningKey(found.member)) {
+    return { lines: [`${node.name} is not a member of ${config.id}.`], json };
   }
-  const by = await context.whoAmI();
-  await writeMember(
-    context,
-    {
-      validator: config.id,
-      node: node.id,
-      version: nextVersion(before),
-      sealed: null,
-      by,
-      atMs: context.clock.epochMs(),
-    },
-    before,
-  );
+  // It may still use the previous table, and the adoption must not overlook it.
+  if (!found.isListed) await requireAdoptedTable(context, config);
+  const isOpen = (await readLastLane(context, config))?.phase === 'open';
+  if (!yes && isOpen && isLastLive(await readMembersView(context, config), found)) {
+    const question = `Baton sees no other member of ${config.id} sign, so ${config.id} would stop until you add or repair one. Remove ${node.name}?`;
+    if (!(await context.confirm(question))) {
+      throw notConfirmed(`${node.name} is the last member of ${config.id} that is seen to sign`);
+    }
+  }
+  await endMembership(context, found.member);
   return {
     lines: [
       `${node.name} is no longer a member of ${config.id}: its guard drops the key at its next read.`,
-      ...(before?.kmsKey === undefined
+      ...(found.member.kmsKey === undefined
         ? []
         : [
             '  Its role may still sign in KMS: detach SigningNodePolicy from it, and take it out of the key policy.',
           ]),
       '  Until then the arbiter still decides its signatures, so no duty is signed twice.',
     ],
-    json: { validator: config.id, node: node.id, member: false },
+    json,
   };
 };
 
@@ -279,8 +243,9 @@ const close = async (
   return {
     lines: [
       `${config.id}: the arbiter is closed${earlier ? ' already' : ''}. Nothing above ${formatDuty(watermark)} was or will be signed through it.`,
+      '  To run the key again, follow docs/advanced.md#leave-active-active.',
     ],
-    next: `baton gate remove ${config.id} NODE, for each member, so that no machine keeps the key`,
+    next: `baton retire ${config.id}`,
     json: { validator: config.id, closed: true, watermark },
   };
 };
@@ -303,9 +268,9 @@ export const gate = async (
     );
   }
   const config = await requireActiveActive(context, args.validator);
-  if (subcommand === 'show') return show(context, config);
+  if (subcommand === 'show') return showGate(context, config);
   if (subcommand === 'close') return close(context, config, options);
   return subcommand === 'add'
     ? addMember(context, config, args.node)
-    : remove(context, config, args.node);
+    : remove(context, config, args.node, options);
 };

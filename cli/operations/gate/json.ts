@@ -19,7 +19,10 @@ const shown = z.object({
       id: nodeId,
       name: text,
       member: z.boolean(),
-      /** From the guard's latest report; null if it has never reported. */
+      /** False for a member that is missing from the validator's nodes. */
+      listed: z.boolean(),
+      guard: z.enum(['alive', 'silent', 'never reported', 'unknown']),
+      /** From the guard's latest report; null if the guard is silent or has never reported. */
       signing: z.boolean().nullable(),
       synced: z.boolean().nullable(),
       distress: text.nullable(),

@@ -16,6 +16,7 @@ import {
   withoutShiftedKeys,
   type FieldChange,
 } from './fields.ts';
+import { requireSignersListed } from './leaving-signers.ts';
 import { diffAllMonitored, isStackOlder, type MonitoredChange } from './monitored-changes.ts';
 import { readValidatorsText } from '../../io/yaml.ts';
 import { parseValidatorsText } from '../../io/validators-text.ts';
@@ -84,14 +85,13 @@ const requireCustody = (
 ): void => {
   if ((existing.stored === undefined || existing.stored === custody) && !existing.other) return;
   const enrolledCustody = custody === 'gate' ? 'release' : 'gate';
-  const endCommand =
-    enrolledCustody === 'gate' ? `baton gate close ${id}` : `baton retire ${id} --stop`;
+  const checklist = custody === 'gate' ? 'change-to-active-active' : 'leave-active-active';
   throw new BatonError(
     'CustodyFixed',
     `${id}: custody is ${custody} in the file, but the validator was enrolled with ${enrolledCustody}, and custody cannot change`,
     {
       field: `${id}.custody`,
-      fix: `Keep custody ${enrolledCustody}. To change it, ${endCommand}, then enrol the key under another id (docs/advanced.md#active-active-signing).`,
+      fix: `Keep custody ${enrolledCustody}. To change it, the key needs another id: docs/advanced.md#${checklist}`,
     },
   );
 };
@@ -115,19 +115,13 @@ export const diffValidator = async (
     stored: stored?.config.custody,
     other: (activeActive ? lease : arbiter) !== undefined,
   });
-  if (lease && !config.nodes.some((node) => node.id === lease.holder)) {
-    throw new BatonError(
-      'HolderUnknown',
-      `${config.id}: the holder ${lease.holder} is not among the nodes in the file`,
-      {
-        field: 'nodes',
-        fix: `Keep ${lease.holder} in nodes, or switch over to another node first: baton switchover ${config.id} --to NAME`,
-      },
-    );
-  }
   if (stored) requireNoUnknownFields(stored.config);
   const storedHash = stored?.hash ?? null;
   const ifEnrolled = storedHash === hashJson(config) ? 'unchanged' : 'change';
+  // An earlier release may have left a member unlisted, which must not block the rest of the file.
+  if (!activeActive || ifEnrolled === 'change') {
+    await requireSignersListed(context, { before: stored?.config ?? config, after: config });
+  }
   const kind: ChangeKind = !(activeActive ? arbiter : lease) ? 'enrol' : ifEnrolled;
   const fields = stored ? diffFields(stored.config, config) : diffFromDefaults(config);
   const change: Change = {

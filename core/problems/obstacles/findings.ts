@@ -36,7 +36,7 @@ const toFinding = (snapshot: ValidatorSnapshot, code: ProblemCode, seen: Sightin
   const sighting = { node, detail, hasSpare, isExpected };
   const advice = isObstacleCode(code)
     ? describeObstacle(snapshot.validator, { code, ...sighting })
-    : problemKinds[code].advice;
+    : problemKinds[code].advise?.(snapshot.validator, sighting);
   if (!advice) return [];
   const { text, command } = advice;
   return [{ code, ...sighting, text, command, ...describeState(snapshot, { code, node }) }];

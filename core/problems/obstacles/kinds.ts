@@ -169,7 +169,11 @@ export const obstacleKinds = {
     seenBy: 'survey',
     blocks: true,
     runbook: 'StandbyNotReady',
-    describe: ({ node }) => ({ cause: `the member ${node} does not sign` }),
+    // It has a detail only if the guard runs without a key.
+    describe: ({ validator, node, detail }) =>
+      detail === ''
+        ? { cause: `the member ${node} does not sign` }
+        : { cause: `${node} is not a member`, command: `baton gate add ${validator} ${node}` },
   },
   GuardUnarmed: {
     seenBy: 'survey',

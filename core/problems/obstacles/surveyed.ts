@@ -7,7 +7,7 @@ import {
 } from '../../failover/readiness/proof-outlook.ts';
 import { getReadiness, moveKinds } from '../../failover/readiness/standby.ts';
 import type { Lease } from '../../safety/lease.ts';
-import { toValidatorState } from '../nodes.ts';
+import { isIdle, toValidatorState } from '../nodes.ts';
 import { describePause } from '../pause.ts';
 import type { Sighting } from '../problem.ts';
 import type { ValidatorSnapshot } from '../snapshot.ts';
@@ -109,7 +109,11 @@ const checkMembers = (snapshot: ValidatorSnapshot, config: ValidatorConfig): Sig
   if (config.nodes.filter(signs).length >= needed) return [];
   return (inService.length > 0 ? inService : config.nodes)
     .filter((node) => !signs(node))
-    .map(({ id, name }) => ({ node: name, isExpected: !reports[id] }));
+    .map(({ id, name }) => ({
+      node: name,
+      isExpected: !reports[id],
+      ...(!silent.includes(id) && isIdle(reports[id]) && { detail: 'its guard has no key' }),
+    }));
 };
 
 const checkFailover = (snapshot: LeasedSnapshot): Sightings => {

@@ -19,6 +19,7 @@ import { dropEvent, lambda } from '../helpers/lambda.ts';
 import {
   describeClaimant,
   describeTable,
+  listItemNames,
   publishAlerts,
   putItems,
   readApprovals,
@@ -65,6 +66,7 @@ export const survey = {
       allowItems('ReadItems', readActions, [
         'lease#*',
         'node#*',
+        'member#*',
         'config#*',
         'fleet',
         'pause#*',
@@ -78,6 +80,8 @@ export const survey = {
         'fence-test#*',
       ]),
       allowItems('ReadSingleItems', 'dynamodb:GetItem', ['alert-test', 'table']),
+      // Finds a member that is missing from its validator's nodes.
+      listItemNames,
       tripBreaker,
       { ...readApprovals(), Action: readActions },
       describeClaimant,
