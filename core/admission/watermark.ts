@@ -102,22 +102,29 @@ export const needsRaise = (id: string, lease: Lease, floor: Watermark): boolean 
   return true;
 };
 
-/** Only a signature advances an open lane, so one that is behind the key's history is refused. */
+/** @param recorded a history to which the lane cannot be raised, because it is above the head. */
 export const requireUsableLane = (
   id: string,
   lane: Pick<Arbiter, 'phase' | 'watermark'>,
   recorded: Watermark | null,
   part: (watermark: Watermark) => Watermark,
 ): void => {
-  const fix = `Close the arbiter, and enrol the keys under another id: baton gate close ${id}`;
   if (lane.phase === 'closed') {
-    throw new BatonError('ArbiterClosed', `the arbiter of ${id} is closed for this key`, { fix });
+    throw new BatonError(
+      'ArbiterClosed',
+      `the arbiter of ${id} is closed for this key, because another validator has had the key since`,
+      {
+        fix: `Leave the key out of ${id}, and keep it where it is or enrol it under a new id. The other keys of ${id} go on signing.`,
+      },
+    );
   }
   if (recorded && !covers(lane.watermark, part(recorded))) {
     throw new BatonError(
       'WatermarkUnknown',
-      `the new key of ${id} has signed up to ${formatDuty(recorded)}, which is above its arbiter`,
-      { fix },
+      `the new key of ${id} has signed up to ${formatDuty(recorded)}, which is above the head of the chain`,
+      {
+        fix: `Run this again once the chain has passed that. If the sign state is from another chain, seal the key with the right one: baton seal ${id} --key-file FILE --state FILE --replace`,
+      },
     );
   }
 };

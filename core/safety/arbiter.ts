@@ -223,7 +223,8 @@ export const applyOpen = (stored: Arbiter | undefined, request: OpenRequest): Ar
 };
 
 /**
- * Plans the write that raises a restored arbiter to a starting watermark. Returns null if the
+ * Plans the write that raises an arbiter to a starting watermark, after a restore or for a key that
+ * returns. Returns null if the
  * arbiter already refuses every claim below it.
  */
 export const planRaise = (

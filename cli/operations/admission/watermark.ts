@@ -17,9 +17,9 @@ import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { attemptId } from '../../../core/safety/ids.ts';
 import { raiseWatermark } from '../../../core/safety/lease.ts';
-import { maxOfKind, type Watermark } from '../../../core/safety/watermark.ts';
+import { getLastCoveredHeight, maxOfKind, type Watermark } from '../../../core/safety/watermark.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
-import { forEachLane, readLastLane } from '../arbiter-lanes.ts';
+import { forEachLane, raiseLane, readLastLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import { checkEpochSilence } from './epoch-silence.ts';
 import type { Admission } from './admit.ts';
@@ -44,16 +44,27 @@ const raiseLeaseWatermark = async (
   await leases.mustWrite(raiseWatermark(lease, { watermark: floor, attempt }));
 };
 
-/** Opens an arbiter lane for each key that has none. */
-const openLanes = async (
-  { arbiter }: Context,
+interface LaneWatermarks {
+  readonly recorded: Watermark | null;
+  readonly floor: Watermark;
+  readonly head: number | undefined;
+}
+
+/** Opens the lanes of a new key, and raises those of a key that returns. */
+const prepareLanes = async (
+  context: Context,
   config: ValidatorConfig,
-  { recorded, floor }: { readonly recorded: Watermark | null; readonly floor: Watermark },
+  { recorded, floor, head = 0 }: LaneWatermarks,
 ): Promise<void> => {
+  // A single key takes over the lane in which the old key still signs. A margin would cost that key
+  // duties, and a watermark above the head could halt the chain for good.
+  const isShared = !hasKeySet(config);
+  const isAhead = recorded && getLastCoveredHeight(recorded, getDutyNumbering(config)) > head;
+  const raised = isShared ? recorded : floor;
   const { id } = config;
   const attempt = attemptId.parse(`add-key/${randomHex(8)}`);
   await forEachLane(config, async ({ lane, part }) => {
-    const outcome = await arbiter.open({
+    const outcome = await context.arbiter.open({
       validator: id,
       lane,
       startingWatermark: part(floor),
@@ -66,7 +77,8 @@ const openLanes = async (
         fix: 'Run the same command again.',
       });
     }
-    requireUsableLane(id, outcome.found, recorded, part);
+    requireUsableLane(id, outcome.found, isShared && isAhead ? recorded : null, part);
+    if (raised) await raiseLane(context, config, { lane, floor: part(raised) });
   });
 };
 
@@ -105,9 +117,9 @@ export const raiseStartingWatermark = async (
   const stored = (await context.records.readConfig(config.id))?.config;
   if (stored && (await readLastLane(context, stored))?.phase === 'closed') {
     throw new BatonError('ArbiterClosed', `the arbiter of ${config.id} is closed`, {
-      fix: 'Enrol the keys under another id: docs/advanced.md#active-active-signing.',
+      fix: 'Enrol the keys under another id: docs/advanced.md#leave-active-active.',
     });
   }
   await check?.(floor);
-  await openLanes(context, mustBeSilent, { recorded, floor });
+  await prepareLanes(context, mustBeSilent, { recorded, floor, head: history.start?.head });
 };
