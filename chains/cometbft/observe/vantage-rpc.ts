@@ -146,3 +146,23 @@ export const readPowerShare = async (
   if (totalPower === 0) throw new Error('it shows no voting power');
   return (set.find((entry) => entry.address === address)?.voting_power ?? 0) / totalPower;
 };
+
+/** A commit may lack a vote that came late, so one absence does not show that a validator is down. */
+const offlineBlocks = 5;
+
+/** The part of the voting power of the other validators that have signed no recent block. */
+export const readOfflineShare: typeof readPowerShare = async (endpoint, { chainId, address }) => {
+  const { head, earliest } = await readStatus(endpoint, chainId);
+  const set = await readSet(endpoint, head);
+  const commits = await readCommits(endpoint, Math.max(earliest, head - offlineBlocks), head - 1);
+  const sumPower = (members: readonly SetMember[]): number =>
+    members.reduce((sum, { voting_power: power = 0 }) => sum + power, 0);
+  const others = set.filter((entry) => entry.address !== address);
+  const offline = others.filter(
+    (entry) => !commits.some(({ signers }) => signers.has(entry.address)),
+  );
+  const share = sumPower(offline) / sumPower(set);
+  // No block is committed without two thirds of the power.
+  if (!(share < 1 / 3)) throw new Error('its commits do not fit its validator set');
+  return share;
+};

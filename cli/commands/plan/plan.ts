@@ -24,6 +24,7 @@ import {
   toMonitoredJson,
   type MonitoredChange,
 } from '../../operations/plan/monitored-changes.ts';
+import { requireChainsGoOn } from '../../operations/admission/needed-validator.ts';
 import { reviewStack } from '../../operations/apply/stack-warning.ts';
 import {
   findFarWatermark,
@@ -77,6 +78,7 @@ export const plan = async (
   const diff = await diffFile(context, file, { ...options, usesSealNote: true });
   const { changes: stored, monitored, kept, id } = diff;
   await reviewVantages(context, [...stored, ...monitored]);
+  await requireChainsGoOn(context, [...stored, ...monitored]);
   const changes: Change[] = [];
   for (const change of await withRollouts(context, stored, { readsVault: false }))
     changes.push(withWatermarkWarning(change, await findVisibleWatermark(context, change)));

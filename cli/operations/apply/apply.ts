@@ -2,6 +2,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
 import { requireHistories } from '../admission/history.ts';
+import { requireChainsGoOn } from '../admission/needed-validator.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { reviewVantages } from '../stack/vantage-reach.ts';
@@ -148,6 +149,7 @@ export const apply = async (
   const { id, monitored } = stored;
   if (options.plan !== undefined) requirePlan(id, options.plan, file);
   await reviewVantages(context, [...stored.changes, ...monitored]);
+  await requireChainsGoOn(context, [...stored.changes, ...monitored]);
   const enrolling = stored.changes
     .filter(({ kind }) => kind === 'enrol')
     .map(({ config }) => config);

@@ -1,4 +1,5 @@
 import type { Admission } from '../admission/admit.ts';
+import { requireNotHalted } from '../admission/needed-validator.ts';
 import type { Context } from '../context.ts';
 import type { Changes } from '../plan/changes.ts';
 import { readFleetAfter } from '../plan/fleet-after.ts';
@@ -39,6 +40,9 @@ export const writePlan = async (
 ): Promise<string[]> => {
   const { starts, isSilent, statement, relaunched } = job;
   const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
+  for (const { config, kind } of isSilent ? [] : plan.changes) {
+    if (kind === 'enrol') await requireNotHalted(context, config);
+  }
   // Before the configurations, so that Fence never meets a neighbour that it does not know.
   await context.records.machines.addNeighbours(await readFleetAfter(context, plan));
   const written: string[] = [];

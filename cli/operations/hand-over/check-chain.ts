@@ -1,12 +1,13 @@
-import { logAndReturn } from '../../../adapters/os/failure-log.ts';
-import { parseConfig } from '../../../chains/cometbft/config.ts';
-import { readPowerShare } from '../../../chains/cometbft/observe/vantage-rpc.ts';
-import { toAddress } from '../../../chains/cometbft/protocol/identity.ts';
 import { readJustification } from '../../../chains/ethereum/observe/justification.ts';
-import { openEndpoint } from '../../../chains/queries/index.ts';
-import type { Endpoint } from '../../../chains/shared/rpc/round-cache.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { getQueryMs } from '../../../core/config/vantage.ts';
+import {
+  explainHalt,
+  formatShare,
+  haltingShare,
+  readShare,
+  readVantages,
+  useReleaseCustody,
+} from '../admission/needed-validator.ts';
 import { diagnose, fail, ok, type Diagnosis } from '../checks/finding.ts';
 import type { Context } from '../context.ts';
 
@@ -18,8 +19,6 @@ export interface ChainCheck {
   readonly wouldHalt: boolean;
 }
 
-const haltingShare = 1 / 3;
-
 const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): Diagnosis => {
   if (share === null) {
     const message = 'Not checked: whether the chain would halt without this validator.';
@@ -29,7 +28,7 @@ const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): D
       'If it would, read docs/guides/cosmos.md#a-validator-that-the-chain-needs first.',
     );
   }
-  const power = `It has ${(share * 100).toFixed(1)} % of the voting power`;
+  const power = `It has ${formatShare(share)} of the voting power`;
   if (share < haltingShare)
     return ok(`${power}, so the chain continues without it if the other validators sign.`);
   return diagnose(
@@ -40,9 +39,6 @@ const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): D
 };
 
 const maxLagEpochs = 4;
-
-const readLag = async (config: ValidatorConfig, endpoint: Endpoint): Promise<number> =>
-  (await readJustification(config, endpoint)).lag;
 
 /**
  * An enrolment's watermark has the current epoch as its source, so Ethereum keys attest again only
@@ -62,38 +58,24 @@ const describeFinality = (lags: readonly number[]): Diagnosis => {
   );
 };
 
-const readShare = (config: ValidatorConfig, endpoint: Endpoint): Promise<number | null> => {
-  const { publicKey, chainId } = parseConfig(config.chain);
-  return readPowerShare(endpoint, { chainId, address: toAddress(publicKey) });
-};
-
 export const checkChain = async (
-  { chains, clock }: Pick<Context, 'chains' | 'clock'>,
+  context: Pick<Context, 'chains' | 'clock'>,
   config: ValidatorConfig,
 ): Promise<ChainCheck> => {
-  const readVantages = async (read: typeof readShare): Promise<number[]> => {
-    const values = await Promise.all(
-      config.vantages.map((vantage) => {
-        const endpoint = openEndpoint(
-          chains,
-          { config, vantage },
-          clock.timeout(getQueryMs(config)),
-        );
-        return read(config, endpoint).catch(logAndReturn('Reading the state of the chain', null));
-      }),
-    );
-    return values.filter((value) => value !== null);
-  };
   // Ethereum produces blocks however many validators are missing.
   if (config.chain.kind === 'ethereum') {
-    const diagnosis = describeFinality(await readVantages(readLag));
-    return { check: 'finality', diagnosis, wouldHalt: false };
+    const lags = await readVantages(
+      context,
+      config,
+      async (endpoint) => (await readJustification(config, endpoint)).lag,
+    );
+    return { check: 'finality', diagnosis: describeFinality(lags), wouldHalt: false };
   }
-  const shares = config.chain.kind === 'cometbft' ? await readVantages(readShare) : [];
-  const share = shares.length === 0 ? null : Math.max(...shares);
+  const share = await readShare(context, config);
+  const halt = await explainHalt(context, config, share);
   return {
     check: 'halt',
-    diagnosis: describeShare(config, share),
-    wouldHalt: share !== null && share >= haltingShare,
+    diagnosis: halt === null ? describeShare(config, share) : fail(halt, useReleaseCustody),
+    wouldHalt: halt !== null || (share !== null && share >= haltingShare),
   };
 };
