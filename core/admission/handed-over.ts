@@ -53,7 +53,7 @@ export const requireEnrollable = (config: ValidatorConfig, nodes: readonly NodeK
     `${config.id}/${name} can take its key back, but the holder is ${config.holder}; nothing was enrolled`,
     {
       field: 'holder',
-      fix: `Set holder: ${name}, and switch over later. Or move the kept key off ${name}: baton doctor ${config.id} names it.`,
+      fix: `Set holder: ${name}${config.custody === 'gate' ? '' : ', and switch over later'}. Or move the kept key off ${name}: baton doctor ${config.id} names it.`,
     },
   );
 };

@@ -65,11 +65,13 @@ export const keyInUse = ({ query, keys }: Conflict, reason: string, fix: string)
     fix,
   });
 
-export const claimUnfinished = (conflict: Conflict): BatonError =>
+export const claimUnfinished = (conflict: Conflict, owner?: ValidatorConfig): BatonError =>
   keyInUse(
     conflict,
     `is claimed for ${conflict.id} by an apply that is running or was interrupted`,
-    `Finish that apply first. To free the key afterwards: baton retire ${conflict.id} --stop`,
+    owner?.custody === 'gate'
+      ? 'Finish that apply first. To free the key afterwards, follow docs/advanced.md#leave-active-active.'
+      : `Finish that apply first. To free the key afterwards: baton retire ${conflict.id} --stop`,
   );
 
 const stillBoxed = (conflict: Conflict, renewal: string): BatonError =>
@@ -123,7 +125,9 @@ export const requireClosableLanes = (
   throw keyInUse(
     conflict,
     `belongs to ${conflict.id}, whose arbiter is open`,
-    `Keep the id ${conflict.id}, or end its signing first: baton gate close ${conflict.id}`,
+    hasKeySet(owner)
+      ? `Remove the key from the publicKeys of ${conflict.id}, and apply that first. To move all of its keys, follow docs/advanced.md#leave-active-active.`
+      : `Keep the id ${conflict.id}, or follow docs/advanced.md#leave-active-active.`,
   );
 };
 

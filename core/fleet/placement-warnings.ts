@@ -64,17 +64,25 @@ const checkCapacityAgrees = ({ name, nodes, capacity }: Machine): PlacementWarni
   ];
 };
 
-const checkWithinCapacity = ({ name, capacity }: Machine, held: number): PlacementWarning[] =>
-  capacity !== null && held > capacity
-    ? [
-        {
-          code: 'OverCapacity',
-          machine: name,
-          message: `${name} holds ${held} validators, but its capacity is ${capacity}. They stay, and no other moves there.`,
-          next: `Move ${held - capacity} away with baton switchover, or raise the capacity.`,
-        },
-      ]
-    : [];
+const checkWithinCapacity = (
+  { name, capacity }: Machine,
+  held: readonly ValidatorConfig[],
+): PlacementWarning[] => {
+  if (capacity === null || held.length <= capacity) return [];
+  const excess = held.length - capacity;
+  const movable = held.filter(({ custody }) => custody === 'release').length;
+  return [
+    {
+      code: 'OverCapacity',
+      machine: name,
+      message: `${name} holds ${held.length} validators, but its capacity is ${capacity}. They stay, and no other moves there.`,
+      next:
+        movable >= excess
+          ? `Move ${excess} away with baton switchover, or raise the capacity.`
+          : 'Raise the capacity, or give an active-active validator another node in its place.',
+    },
+  ];
+};
 
 /** @param choices for each validator that the machine holds, its other machines. */
 const checkSpares = (
@@ -119,7 +127,7 @@ export const listPlacementWarnings = (
     return [
       ...checkLabels(machine),
       ...checkCapacityAgrees(machine),
-      ...checkWithinCapacity(machine, holders.length),
+      ...checkWithinCapacity(machine, holders),
       ...checkSpares(machine, choices, getRoom),
     ];
   });

@@ -156,8 +156,12 @@ const listCommands = (
       ? []
       : [{ what: 'the last execution', command: `baton explain ${row.execution}` }]),
     { what: 'diagnose', command: `baton doctor ${validator}` },
-    { what: 'fail over', command: `baton failover ${validator}` },
-    { what: 'planned move', command: `baton switchover ${validator}` },
+    ...(snapshot.config?.custody === 'gate'
+      ? [{ what: 'its members', command: `baton gate show ${validator}` }]
+      : [
+          { what: 'fail over', command: `baton failover ${validator}` },
+          { what: 'planned move', command: `baton switchover ${validator}` },
+        ]),
     getPauseCommand(row),
   ];
 };

@@ -181,7 +181,8 @@ const buildValidatorReport = async (
     validator,
     ...comparePeriods(runs, period),
     movedDays,
-    drillOverdue: config.nodes.length > 1 && (movedDays ?? Infinity) >= due,
+    drillOverdue:
+      config.custody === 'release' && config.nodes.length > 1 && (movedDays ?? Infinity) >= due,
     forgotten,
   };
 };

@@ -136,9 +136,9 @@ const requireFenced = async (
     const narrowed = narrowToKeys(config, keys);
     const arbiter = await readArbiter(context, narrowed);
     if (arbiter?.phase === 'closed') return async () => [arbiter.watermark];
-    if (!arbiter) throw claimUnfinished(conflict);
+    if (!arbiter) throw claimUnfinished(conflict, config);
     requireClosableLanes(conflict, hold, config);
-    if (isKeySetStale(config, vault)) throw claimUnfinished(conflict);
+    if (isKeySetStale(config, vault)) throw claimUnfinished(conflict, config);
     await requireAdoptedTable(context, config);
     return async () => [(await closeLanes(context, narrowed)).watermark];
   }

@@ -1,7 +1,11 @@
+import { hasNodes } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { formatNext } from '../../../core/format.ts';
 import { isPending, type MonitoredChange } from '../plan/monitored-changes.ts';
 import type { Context } from '../context.ts';
+
+const needsFences = (config: MonitoredChange['config']): boolean =>
+  config !== undefined && hasNodes(config) && config.custody === 'release';
 
 const results: Readonly<Record<MonitoredChange['kind'], string>> = {
   add: 'monitoring starts within a minute',
@@ -39,8 +43,10 @@ export const writeMonitored = async (
     .filter(({ kind }) => kind === 'add' || kind === 'prepare')
     .map(({ validator }) => validator);
   if (added.length > 0) await records.monitored.addToList(added);
-  return pending.flatMap(({ validator, kind }) => [
+  return pending.flatMap(({ validator, kind, config }) => [
     `${validator}: ${results[kind]}`,
-    ...(kind === 'prepare' && !testsFences ? [formatNext(`baton fence-test ${validator}`)] : []),
+    ...(kind === 'prepare' && !testsFences && needsFences(config)
+      ? [formatNext(`baton fence-test ${validator}`)]
+      : []),
   ]);
 };

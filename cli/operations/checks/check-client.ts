@@ -21,7 +21,7 @@ const formatClient = ({ name, version }: TestedClient): string => `${name} ${ver
 const checkRelease = (
   client: ClientInfo | undefined,
   tested: readonly TestedClient[],
-  validator: string,
+  { id: validator, custody }: ValidatorConfig,
 ): Diagnosis => {
   if (!client)
     return diagnose(
@@ -46,7 +46,9 @@ const checkRelease = (
   return diagnose(
     'warn',
     `${runs} Baton was tested only with ${tested.map(formatClient).join(', ')}.`,
-    `Try a move on a test network first: baton switchover ${validator} --reason drill`,
+    custody === 'gate'
+      ? 'Try this version on a test network first.'
+      : `Try a move on a test network first: baton switchover ${validator} --reason drill`,
   );
 };
 
@@ -66,7 +68,7 @@ export const checkClients = (
     const release =
       tested &&
       checkObserved(observed, `baton status ${config.id}`, (client) =>
-        checkRelease(client, tested, config.id),
+        checkRelease(client, tested, config),
       );
     const setting = observedValue(observed)?.setting;
     const check = isStopObstacle(setting) ? 'stop-proof' : 'client-settings';

@@ -25,9 +25,11 @@ const checkPolicy = ({ id, custody, policy, timing }: ValidatorConfig): Diagnosi
 };
 
 const checkRegion = (
-  { nodes }: ValidatorConfig,
+  { nodes, custody }: ValidatorConfig,
   isHomeRegion: (region: string) => boolean,
 ): Diagnosis => {
+  if (custody === 'gate')
+    return ok("No member signs without the stack's Region, wherever it runs.");
   // A hybrid node's Region is only that of its SSM registration.
   const exposed = nodes.filter(
     ({ id, region }) => id.startsWith('i-') && (region === undefined || isHomeRegion(region)),

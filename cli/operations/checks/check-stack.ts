@@ -334,9 +334,10 @@ const checkMachine = (
 
 /** Checks the machines of one validator, and whether its chain can be observed. */
 export const checkMachines = (facts: ValidatorFacts, config: ValidatorConfig): Finding[] => {
-  const inSlack = config.policy.approvers.some(
-    (approver) => parseSlackUser(approver) !== undefined,
-  );
+  // Nobody approves anything for an active-active validator.
+  const inSlack =
+    config.custody === 'release' &&
+    config.policy.approvers.some((approver) => parseSlackUser(approver) !== undefined);
   const diagnoses: [string, string | null, Diagnosis][] = [
     ['chain', null, checkChain(facts, config)],
     ...(facts.kmsKey

@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { activeActiveTradeOff } from '../draft/custody.ts';
 import type { FieldChange } from './fields.ts';
 
 /** Explains what a changed field means for who may sign. */
@@ -55,12 +56,18 @@ const mode: Rule = ({ after }) => {
   );
 };
 
-const nodes: Rule = ({ op, path, after, before }) => {
+const nodes: Rule = ({ op, path, after, before }, { id, custody }) => {
   const [, name = '', field = '', part] = path.split('.');
-  if (field === 'id' && op === '+') return plain(`${name} may be chosen to sign.`);
+  if (field === 'id' && op === '+') {
+    return plain(
+      custody === 'gate'
+        ? `${name} signs once it is a member: baton gate add ${id} ${name}`
+        : `${name} may be chosen to sign.`,
+    );
+  }
   if (field === 'id' && op === '-') {
     return plain(
-      `${name} can no longer be chosen to sign. Its IAM role keeps its permissions until you remove them.`,
+      `${name} can no longer ${custody === 'gate' ? 'become a member' : 'be chosen to sign'}. Its IAM role keeps its permissions until you remove them.`,
     );
   }
   if (field === 'id') {
@@ -90,6 +97,7 @@ const getNodeName = (path: string): string => path.split('.')[1] ?? '';
 const priority: Rule = ({ path, after }, config) => {
   const name = getNodeName(path);
   if (!config.nodes.some((node) => node.name === name)) return null;
+  if (config.custody === 'gate') return plain('Every member signs, so a priority has no effect.');
   const order = [...Map.groupBy(config.nodes, (node) => node.priority ?? 0)]
     .toSorted(([a], [b]) => b - a)
     .map(([, equals]) => equals.map((node) => node.name).join(' or '));
@@ -111,7 +119,7 @@ const label: Rule = ({ path, before, after }) => {
 
 const capacity: Rule = ({ path, after }, config) => {
   const name = getNodeName(path);
-  if (!config.nodes.some((node) => node.name === name)) return null;
+  if (config.custody === 'gate' || !config.nodes.some((node) => node.name === name)) return null;
   return plain(
     after === null
       ? `${config.id} may fail over to ${name} however many validators it holds.`
@@ -179,11 +187,7 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
   [
     /^custody$/,
     ({ after }) =>
-      after === '"gate"'
-        ? plain(
-            'Several nodes sign, and the arbiter decides each signature. You cannot change this later.',
-          )
-        : null,
+      after === '"gate"' ? plain(`${activeActiveTradeOff} You cannot change this later.`) : null,
   ],
   [/^nodes\.[^.]+\.priority$/, priority],
   [/^nodes\.[^.]+\.labels\./, label],
@@ -214,10 +218,10 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
   ],
   [
     /^holder$/,
-    ({ op }) =>
+    ({ op }, { custody }) =>
       op === '~'
         ? risky(
-            'This moves nothing: Baton reads holder only at enrolment. To move the key, run baton switchover.',
+            `This moves nothing: Baton reads holder only at enrolment.${custody === 'gate' ? '' : ' To move the key, run baton switchover.'}`,
           )
         : null,
   ],
