@@ -125,7 +125,7 @@ const shouldPage = (observed: Observed): boolean => {
     ({ move, end }) => !end && (move?.answerByMs ?? 0) > observed.nowMs,
   );
   return (
-    (verdict === 'failing' && isAlertOnly(config)) ||
+    (verdict === 'failing' && isAlertOnly(config) && observed.excuse !== 'HandOver') ||
     verdict === 'halted' ||
     (isUnobservable(observed) && !observed.holderDown && !isAsking)
   );

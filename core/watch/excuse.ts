@@ -1,5 +1,7 @@
 import { getDownKind } from '../compat/down-kind.ts';
 import { hasDistressTrait } from '../compat/legacy-text.ts';
+import type { Member } from '../guard/member.ts';
+import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import { reportsFailedTerm } from './new-holder.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -27,7 +29,7 @@ export const maxHandOverMs = 30 * 60_000;
 const maxRecordAgeMs = 60_000;
 
 export const excuseTexts: Readonly<Record<NonNullable<Outage['excuse']>, string>> = {
-  HandOver: `The holder is getting ready for its first signature, and has up to ${maxHandOverMs / 60_000} minutes from the enrolment.`,
+  HandOver: `The validator is getting ready for its first signature, and has up to ${maxHandOverMs / 60_000} minutes from the enrolment.`,
   PlannedRestart: 'Its client is in a planned restart, which starts no failover unless it fails.',
 };
 
@@ -42,31 +44,59 @@ const isGettingReady = (report: NodeReport, lease: Lease): boolean =>
   !reportsFailedTerm(report, lease, { startsWithTerm: true }) &&
   (hasDistressTrait(report, 'loading') || !(report.signing && report.synced));
 
-const isSinceEnrolment = ({ outage, lease, hasSigned, nowMs }: ExcuseFacts): boolean => {
-  const enrolledMs = lease.evidence?.atMs ?? -Infinity;
-  return (
-    lease.term === 1 &&
-    !hasSigned &&
-    (outage?.beganMs ?? nowMs) - enrolledMs < firstProbesMs &&
-    nowMs - enrolledMs < maxHandOverMs
-  );
+type HandOverFacts = Pick<ExcuseFacts, 'outage' | 'signatureMs' | 'nowMs'>;
+type Excuse = Pick<Outage, 'excuse' | 'readyingMs'>;
+
+const isSinceEnrolment = ({ outage, nowMs }: HandOverFacts, enrolledMs: number): boolean =>
+  (outage?.beganMs ?? nowMs) - enrolledMs < firstProbesMs && nowMs - enrolledMs < maxHandOverMs;
+
+const mayRecover = (report: NodeReport): boolean => [null, 'other'].includes(getDownKind(report));
+
+/** @param isReadying false for a node that is ready, or has a fault that may pass. */
+const excuseHandOver = (
+  { outage, signatureMs, nowMs }: HandOverFacts,
+  isReadying: boolean,
+): Excuse => {
+  // Either may predate Watch's first verdict.
+  const readyingMs = isReadying ? nowMs : (outage?.readyingMs ?? outage?.beganMs ?? nowMs);
+  return nowMs - readyingMs >= signatureMs ? {} : { excuse: 'HandOver', readyingMs };
 };
 
 /** @returns the fields of the outage for this round. */
-export const findExcuse = (facts: ExcuseFacts): Pick<Outage, 'excuse' | 'readyingMs'> => {
+export const findExcuse = (facts: ExcuseFacts): Excuse => {
   const { outage, lease, holder, nowMs } = facts;
   if (lease.phase !== 'HELD' || !holder || isSilentHolder(outage, holder, nowMs)) return {};
   if (hasDistressTrait(holder, 'planned')) return { excuse: 'PlannedRestart' };
-  if (!isSinceEnrolment(facts)) return {};
-  const downKind = getDownKind(holder);
-  if (downKind !== null && downKind !== 'other') return {};
-  if (isGettingReady(holder, lease)) return { excuse: 'HandOver', readyingMs: nowMs };
-  // The holder is ready, or has a fault that may pass. Either may predate Watch's first verdict.
-  const readyingMs = facts.isBelowWatermark
-    ? nowMs
-    : (outage?.readyingMs ?? outage?.beganMs ?? nowMs);
-  const isDue = nowMs - readyingMs >= facts.signatureMs;
-  return isDue ? {} : { excuse: 'HandOver', readyingMs };
+  const isFirstTerm = lease.term === 1 && !facts.hasSigned;
+  if (!isFirstTerm || !isSinceEnrolment(facts, lease.evidence?.atMs ?? -Infinity)) return {};
+  if (!mayRecover(holder)) return {};
+  return excuseHandOver(facts, isGettingReady(holder, lease) || facts.isBelowWatermark);
+};
+
+export interface MemberFacts {
+  readonly member: Member;
+  readonly report: NodeReport | undefined;
+}
+
+/** An active-active validator's hand-over ends with the first signature of its first members. */
+export const findMembersExcuse = (
+  facts: HandOverFacts,
+  members: readonly MemberFacts[],
+): Excuse => {
+  const { outage, nowMs } = facts;
+  if (members.length === 0 || members.some(({ member }) => member.version > 1)) return {};
+  if (!isSinceEnrolment(facts, Math.min(...members.map(({ member }) => member.atMs)))) return {};
+  const notes = outage?.reports ? [outage.reports] : [];
+  const working = members
+    .flatMap(({ report }) => report ?? [])
+    .filter(
+      (report) => getGuardLiveness(estimateReportAge(report, notes, nowMs), false) !== 'silent',
+    )
+    .filter((report) => mayRecover(report) && !hasDistressTrait(report, 'refusing'));
+  if (working.length === 0) return {};
+  const isReady = (report: NodeReport): boolean =>
+    report.signing && report.synced && !hasDistressTrait(report, 'loading');
+  return excuseHandOver(facts, !working.some(isReady));
 };
 
 /** What Watch has recorded. It lapses if Watch stops, when alarms must take over. */

@@ -12,7 +12,7 @@ import { getOngoingOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { observeExcuse, type ExcuseFields } from './observe-excuse.ts';
+import { observeExcuse, readMemberFacts, type ExcuseFields } from './observe-excuse.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import { hasFewVantages } from './probe-vantages.ts';
 import {
@@ -181,12 +181,13 @@ export const observe = async (
   const isUnconfirmed = mayAskAboutMisses(config, probe);
   const mayBeDown = hasLease && (state === 'failing' || state === 'halted' || isUnconfirmed);
   // In parallel, because the validator is down while we wait.
-  const [wokenMs, stored, sharedEpisode] = await Promise.all([
+  const [wokenMs, stored, sharedEpisode, members] = await Promise.all([
     isMissingDuties
       ? wakeGuardsIfDue(deps, { validator, before, changed: state !== before.state }, signal)
       : null,
     readAsNeeded(deps, { config, before, state, mayBeDown }, signal),
     mayBeDown ? getSharedEpisode(deps, { validator, vantage }, episode, signal) : episode,
+    !hasLease && state === 'failing' ? readMemberFacts(deps, config, signal) : [],
   ]);
   const { lease, attempts, reports } = stored;
   const { waitsFor } = probe.result;
@@ -202,7 +203,7 @@ export const observe = async (
   const executions = facts
     ? await checkExecutions(deps, { facts, known: before.executions }, signal)
     : before.executions;
-  const excuseFields = state === 'healthy' ? {} : observeExcuse(options, stored, nowMs);
+  const excuseFields = state === 'healthy' ? {} : observeExcuse(options, stored, nowMs, members);
   const observed: Observed = {
     ...stored,
     excuse: excuseFields.excuse,
