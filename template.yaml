@@ -599,7 +599,7 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-TableThrottled
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. Armed guards that cannot read the lease in time stop signing. Risk of two signers: no.'
+        - - 'baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. Active-active validators, and those with onControlPlaneLoss: stop, miss duties while their requests fail. Risk of two signers: no.'
           - !If
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}TableThrottled.md'
@@ -3031,6 +3031,7 @@ Resources:
                     dynamodb:LeadingKeys:
                       - lease#*
                       - node#*
+                      - member#*
                       - config#*
                       - fleet
                       - pause#*
@@ -3389,7 +3390,7 @@ Resources:
       AlarmName: !Sub ${AWS::StackName}-WatcherSilent
       AlarmDescription: !Join
         - ' '
-        - - 'baton status - A watcher has completed no round for 3 minutes. If it is the only one, this stack detects no failure and starts no failover. With several watchers (WatchShards), the others cover its validators. Risk of two signers: no. Guards keep running without the watch.'
+        - - 'baton status - A watcher has completed no round for 3 minutes. If it is the only one, this stack detects no failure and starts no failover. With several watchers (WatchShards), the others cover its validators. IF DYNAMODB IS DOWN, every active-active validator (custody: gate) and every validator with onControlPlaneLoss: stop has stopped signing, and resumes when the table responds. Risk of two signers: no.'
           - !If
             - HasRunbooks
             - !Sub 'Runbook: ${RunbooksUrl}WatcherSilent.md'
@@ -3639,6 +3640,7 @@ Resources:
                     dynamodb:LeadingKeys:
                       - lease#*
                       - node#*
+                      - member#*
                       - config#*
                       - fleet
                       - pause#*
@@ -3658,6 +3660,14 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ alert-test, table ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ListIds
+                Effect: Allow
+                Action: dynamodb:Scan
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk ] }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                  'Null': { dynamodb:Attributes: 'false' }
               - Sid: Freeze
                 Effect: Allow
                 Action: dynamodb:PutItem

@@ -23,6 +23,7 @@ import { LoadMeter } from './load-meter.ts';
 import { OverloadReporter } from './overload-reporter.ts';
 import { Scheduler } from './scheduler.ts';
 import { Shards } from './shards.ts';
+import { TableOutageReporter } from './table-outage-reporter.ts';
 import { FleetWatcher } from './watch-fleet.ts';
 import { emitRoundMetrics } from './watch-round.ts';
 import type { WatchDeps, WatchState } from './watch-state.ts';
@@ -96,7 +97,7 @@ const maxTableWaitMs = durationMs(60_000);
  * soon as it is over.
  */
 const waitForTable = async <T>(
-  { clock }: Pick<Deps, 'clock'>,
+  { clock, outages }: Pick<Deps, 'clock'> & { readonly outages: TableOutageReporter | undefined },
   call: () => Promise<T>,
   signal: AbortSignal,
 ): Promise<T> => {
@@ -109,6 +110,7 @@ const waitForTable = async <T>(
       if (!isUnreachable || elapsedMs(startedMs, clock.monotonicMs()) >= maxTableWaitMs)
         throw error;
       logFailure('Starting the watcher', error);
+      outages?.onFailure();
       await clock.sleep(tableRetryMs, signal);
     }
   }
@@ -127,7 +129,15 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
   const sharding = new Shards(deps, { vantage, shard, shards });
   await sharding.begin(signal);
   const canaries = input.canaries?.split(',');
-  const fleet = (await waitForTable(deps, () => deps.records.readFleet(signal), signal)).filter(
+  const name = canaries ? canaryWatcher(vantage) : watcherName(vantage, shard);
+  // A canary, or a watcher in another Region, would repeat every alert.
+  const isHome = vantage === homeVantage && !canaries;
+  const outages =
+    isHome && shard === 0
+      ? new TableOutageReporter(deps, { watcher: name, remainingMs }, signal)
+      : undefined;
+  const starting = { clock, outages };
+  const fleet = (await waitForTable(starting, () => deps.records.readFleet(signal), signal)).filter(
     (id) => canaries?.includes(id) ?? true,
   );
   // A single watcher probes every validator, so it reads the full configurations.
@@ -135,14 +145,25 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
   const configuredMs =
     shards === 1 ? smallestProbeMs(configs) : await sharding.buildPlan(fleet, signal);
   const everyMs = Math.min(defaultProbeMs, configuredMs ?? defaultProbeMs);
-  const name = canaries ? canaryWatcher(vantage) : watcherName(vantage, shard);
   const owner = formatWatcherOwner(deps.randomHex(8));
   const plan = sharding.getPlanDigest();
-  await waitForTable(deps, () => deps.records.takeWatcher(name, { owner, plan }, signal), signal);
-  const stillOwnsShard = (): Promise<boolean> =>
-    deps.records.keepWatcher(name, { owner, atMs: clock.epochMs() }, signal);
-  // A canary, or a watcher in another Region, would repeat every alert.
-  const isHome = vantage === homeVantage && !canaries;
+  await waitForTable(
+    starting,
+    () => deps.records.takeWatcher(name, { owner, plan }, signal),
+    signal,
+  );
+  await outages?.readLastRound();
+  const stillOwnsShard = async (): Promise<boolean> => {
+    const atMs = clock.epochMs();
+    try {
+      const isOwner = await deps.records.keepWatcher(name, { owner, atMs }, signal);
+      outages?.onRound(atMs, fleet);
+      return isOwner;
+    } catch (error) {
+      outages?.onFailure();
+      throw error;
+    }
+  };
   const scheduler = new Scheduler(clock);
   const load = new LoadMeter(clock, everyMs);
   const health = isHome
@@ -200,7 +221,7 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
     return toResult('nobody took over in time');
   } finally {
     const reported = reporter?.finish({ overloaded: load.isOverloaded(), overdue: listOverdue() });
-    await Promise.all([watcher.stop(), health?.stop(), drains.stop(), reported]);
+    await Promise.all([watcher.stop(), health?.stop(), drains.stop(), reported, outages?.finish()]);
   }
 };
 

@@ -101,7 +101,8 @@ export const table = {
     condition: 'Home',
     description:
       'baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. ' +
-      'Armed guards that cannot read the lease in time stop signing. Risk of two signers: no.',
+      'Active-active validators, and those with onControlPlaneLoss: stop, miss duties while their ' +
+      'requests fail. Risk of two signers: no.',
     // FILL, because alarms on AWS/DynamoDB may keep their state when data is missing, regardless of
     // TreatMissingData.
     math: metricMath('throttles', 'FILL(m1, 0) + FILL(m2, 0)', [

@@ -81,6 +81,7 @@ const tableStatements = [
   allowItems('ReadItems', 'dynamodb:BatchGetItem', [
     'lease#*',
     'node#*',
+    'member#*',
     'config#*',
     'fleet',
     'pause#*',
@@ -177,8 +178,9 @@ export const watch = {
     description:
       'baton status - A watcher has completed no round for 3 minutes. If it is the only one, ' +
       'this stack detects no failure and starts no failover. With several watchers ' +
-      '(WatchShards), the others cover its validators. Risk of two signers: no. Guards keep ' +
-      'running without the watch.',
+      '(WatchShards), the others cover its validators. IF DYNAMODB IS DOWN, every active-active ' +
+      'validator (custody: gate) and every validator with onControlPlaneLoss: stop has stopped ' +
+      'signing, and resumes when the table responds. Risk of two signers: no.',
     ...missingHeartbeat('WatchRounds', 'rounds'),
   }),
   ...alarm('ValidatorFailing', {

@@ -386,6 +386,21 @@ const recordReadinessChecks = async (onCall: OnCall): Promise<void> => {
   world.scheduler.end();
 };
 
+/** Watch and the survey read the memberships of an active-active validator that does not sign. */
+const recordMemberChecks = async (onCall: OnCall): Promise<void> => {
+  const world = await startFleet({ validators: 1, timing: {}, onCall });
+  const config = { ...world.config, custody: 'gate' };
+  storeItem(world, itemKeys.config(config.id), {
+    config: JSON.parse(JSON.stringify(config)) as object,
+    hash: hashJson(config),
+  });
+  for (const machine of world.hosts.values()) machine.pullPlug();
+  await runMinutes(world, 1);
+  skipHours(world, 1);
+  await runMinutes(world, 1);
+  world.scheduler.end();
+};
+
 /** A quiet fleet in which a drill is due. */
 const recordDrill = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: getScenario('switchover'), onCall });
@@ -488,6 +503,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   );
   await recordBackgroundCalls(recorder.onCall);
   await recordReadinessChecks(recorder.onCall);
+  await recordMemberChecks(recorder.onCall);
   await recordDrill(recorder.onCall);
   await recordDrainCalls(recorder.onCall);
   for (const name of ['switchover', 'reinstated'])
