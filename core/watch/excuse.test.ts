@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeLease, makeReport, proof, t } from '../../test/support/core.ts';
 import { noteReports } from '../guard/report-age.ts';
-import { findExcuse, type ExcuseFacts } from './excuse.ts';
+import { findExcuse, findMembersExcuse, type ExcuseFacts } from './excuse.ts';
 import { updateOutage } from './outage.ts';
 
 const nowMs = 600_000;
@@ -72,4 +72,39 @@ test.each([
     findExcuse({ ...handOver, holder, outage: { ...outage, readyingMs: nowMs - lastedMs } })
       .excuse === 'HandOver';
   expect([isExcusedAfter(10_000), isExcusedAfter(handOver.signatureMs)]).toEqual([true, isWait]);
+});
+
+const member = {
+  validator: ready.validator,
+  node: ready.node,
+  version: 1,
+  sealed: null,
+  by: 'kim',
+  atMs: 0,
+};
+const silent = { ...outage, reports: noteReports(undefined, { [starting.node]: starting }, 0) };
+
+test.each<[string, Partial<ExcuseFacts>, Partial<typeof member>[], boolean]>([
+  ['are starting', {}, [{}, {}], true],
+  [
+    'have just become ready',
+    { holder: ready, outage: { ...outage, readyingMs: 500_000 } },
+    [{}],
+    true,
+  ],
+  ['have long been ready', { holder: ready }, [{}], false],
+  ['were stopped', down('interrupted'), [{}], false],
+  ['cannot open the key', { holder: { ...starting, distress: 'KeyInvalid: x' } }, [{}], false],
+  ['are silent', { outage: silent }, [{}], false],
+  ['have never reported', { holder: undefined }, [{}], false],
+  ['do not exist', {}, [], false],
+  ['failed later', { outage: { ...outage, beganMs: 500_000 } }, [{}, { atMs: 490_000 }], false],
+  ['have been changed since', {}, [{}, { version: 3 }], false],
+])('the first members of an active-active validator %s', (_, change, members, isExcused) => {
+  const facts = { ...handOver, ...change };
+  const seen = members.map((fields) => ({
+    member: { ...member, ...fields },
+    report: facts.holder,
+  }));
+  expect(findMembersExcuse(facts, seen).excuse).toBe(isExcused ? 'HandOver' : undefined);
 });

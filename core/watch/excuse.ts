@@ -3,6 +3,7 @@ import { hasDistressTrait } from '../compat/legacy-text.ts';
 import type { Member } from '../guard/member.ts';
 import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import { reportsFailedTerm } from './new-holder.ts';
+import type { Term } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { getLastCoveredHeight, type DutyNumbering } from '../safety/watermark.ts';
@@ -40,7 +41,7 @@ export const isAboveWatermark = (
   duty: DutyNumbering,
 ): boolean => height > (watermark ? getLastCoveredHeight(watermark, duty) : 0);
 
-const isGettingReady = (report: NodeReport, lease: Lease): boolean =>
+const isGettingReady = (report: NodeReport, lease: Pick<Lease, 'term'>): boolean =>
   !reportsFailedTerm(report, lease, { startsWithTerm: true }) &&
   (hasDistressTrait(report, 'loading') || !(report.signing && report.synced));
 
@@ -94,9 +95,11 @@ export const findMembersExcuse = (
     )
     .filter((report) => mayRecover(report) && !hasDistressTrait(report, 'refusing'));
   if (working.length === 0) return {};
-  const isReady = (report: NodeReport): boolean =>
-    report.signing && report.synced && !hasDistressTrait(report, 'loading');
-  return excuseHandOver(facts, !working.some(isReady));
+  // A member's report has no term.
+  const isReadying = working.every((report) =>
+    isGettingReady(report, { term: report.floor as Term }),
+  );
+  return excuseHandOver(facts, isReadying);
 };
 
 /** What Watch has recorded. It lapses if Watch stops, when alarms must take over. */

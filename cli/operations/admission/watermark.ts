@@ -82,6 +82,28 @@ const prepareLanes = async (
   });
 };
 
+/**
+ * Reads only, so that it can refuse before the keys are taken from their present owner.
+ * @throws BatonError ArbiterClosed.
+ */
+export const requireOpenLanes = async (
+  context: Context,
+  { config, mustBeSilent }: Admission,
+): Promise<void> => {
+  const { id, custody } = config;
+  const stored = custody === 'gate' && (await context.records.readConfig(id))?.config;
+  if (!stored || !mustBeSilent) return;
+  if ((await readLastLane(context, stored))?.phase === 'closed') {
+    throw new BatonError('ArbiterClosed', `the arbiter of ${id} is closed`, {
+      fix: 'Enrol the keys under another id: docs/advanced.md#leave-active-active.',
+    });
+  }
+  await forEachLane(mustBeSilent, async ({ lane, part }) => {
+    const found = await context.arbiter.read(id, undefined, lane);
+    if (found) requireUsableLane(id, found, null, part);
+  });
+};
+
 /** A key that is not active has had no duty, so only the others must have missed theirs. */
 const areActiveKeysSilent = async (
   context: Context,
@@ -114,12 +136,7 @@ export const raiseStartingWatermark = async (
   if (!floor) return;
   if (config.custody === 'release') return raiseLeaseWatermark(context, config, floor, check);
   if (!mustBeSilent) return;
-  const stored = (await context.records.readConfig(config.id))?.config;
-  if (stored && (await readLastLane(context, stored))?.phase === 'closed') {
-    throw new BatonError('ArbiterClosed', `the arbiter of ${config.id} is closed`, {
-      fix: 'Enrol the keys under another id: docs/advanced.md#leave-active-active.',
-    });
-  }
+  await requireOpenLanes(context, admission);
   await check?.(floor);
   await prepareLanes(context, mustBeSilent, { recorded, floor, head: history.start?.head });
 };

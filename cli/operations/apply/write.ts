@@ -16,6 +16,7 @@ import { requireHandedOver } from '../admission/handed-over.ts';
 import {
   highestWatermark,
   raiseStartingWatermark,
+  requireOpenLanes,
   type CheckWatermark,
 } from '../admission/watermark.ts';
 import { forEachLane } from '../arbiter-lanes.ts';
@@ -111,8 +112,10 @@ const raiseToHandOver = async (
  */
 export const readStartingPoint = async (
   context: Context,
-  { config, vault, derived }: Admission,
+  admission: Admission,
 ): Promise<StartingPoint & { readonly warning: string | null }> => {
+  await requireOpenLanes(context, admission);
+  const { config, vault, derived } = admission;
   const imported = vault?.watermark;
   const head = await context.chains.getHead(config, context.clock.timeout(getQueryMs(config)));
   if (head === null) throw refuseWithoutHead(config);
