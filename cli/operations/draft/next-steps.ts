@@ -210,6 +210,10 @@ const listInstallStages = (config: ValidatorConfig, path: Path): Stage[] => {
     return [{ title, commands: [...setup, `baton apply ${file} --prepare`] }];
   }
   const keyFiles = getChain(config).setup.seal;
+  const protect = {
+    title: `Next, this command takes all remaining steps: baton protect ${id}${formatFileOption(file)}`,
+    commands: [],
+  };
   if (isJoining || custody === 'gate') {
     const commands = [
       ...setup,
@@ -219,13 +223,14 @@ const listInstallStages = (config: ValidatorConfig, path: Path): Stage[] => {
       ...(custody === 'gate' ? added.map((name) => `baton gate add ${id} ${name}`) : []),
       `baton doctor ${id} --vault`,
     ];
-    return [{ title: 'Next, run these commands:', commands }];
+    if (isJoining) return [{ title: 'Next, run these commands:', commands }];
+    const title = 'For a key that signs nowhere, you can also take them one by one:';
+    return [protect, { title, commands }];
   }
   const standby = nodes.find(({ name }) => name !== holder)?.name;
   const drill = `baton switchover ${id} --to ${standby} --reason "first drill"`;
-  const protect = `baton protect ${id}${formatFileOption(file)}`;
   return [
-    { title: `Next, this command takes all remaining steps: ${protect}`, commands: [] },
+    protect,
     {
       title:
         'To take them one by one, install the guards and test the fences. The validator keeps signing with its own key:',

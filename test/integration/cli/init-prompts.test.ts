@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import type { Connect } from '../../../chains/queries/index.ts';
 import { registry } from '../../../chains/registries/chains.ts';
+import { activeActiveTradeOff } from '../../../cli/operations/draft/custody.ts';
 import { init, type InitOptions } from '../../../cli/operations/init/init.ts';
 import * as prompts from '../../../cli/io/prompt.ts';
 import { guardFilePath } from '../../../cli/operations/draft/next-steps.ts';
@@ -457,6 +458,12 @@ describe('the policy', () => {
       'baton doctor hub-1 --vault',
     ]);
   });
+  test('custody gate says what it gains and risks, and leads to baton protect', async () => {
+    const result = await run({ ...advanced, custody: 'gate' });
+    expect(result.printed.join()).toContain(activeActiveTradeOff);
+    expect(result.lines.join()).toContain('baton protect hub-1');
+  });
+
   test('custody gate with a sealed key suggests seal', async () => {
     const { json } = await run({ ...advanced, custody: 'gate' });
     expect(json.commands[1]).toMatch(/^baton seal hub-1 .* --state .* --recovery /);
