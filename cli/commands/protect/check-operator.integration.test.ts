@@ -4,6 +4,7 @@ import {
   createContext,
   path,
   useHandOverWorld,
+  world,
 } from '../../../test/support/cli/hand-over-world.ts';
 import { makeConfig } from '../../../test/support/core.ts';
 import { checkOperator } from './check-operator.ts';
@@ -37,3 +38,16 @@ test.each([
     expect(Object.fromEntries(problems.map(({ check, state }) => [check, state]))).toEqual(told);
   },
 );
+
+test.each([
+  ['gate', 10, 'ok'],
+  ['gate', 40, 'fail'],
+  ['release', 40, undefined],
+])('with custody %s and %i %% of the power, the row halt is %s', async (custody, power, state) => {
+  world.power = power;
+  const setup = { context: createContext(), validator: cli.hub, options: { file: path } };
+  const stored = await cli.records().monitored.read(cli.hub);
+  const config = makeConfig({ vantages: stored?.config.vantages, custody });
+  const findings = await checkOperator(setup as Setup, config);
+  expect(findings.find(({ check }) => check === 'halt')?.state).toBe(state);
+});

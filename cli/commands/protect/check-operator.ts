@@ -17,11 +17,12 @@ import {
   type Finding,
 } from '../../operations/checks/finding.ts';
 import { readIdentities } from '../../operations/seal/open-recovery-copy.ts';
+import { checkChain } from '../../operations/hand-over/check-chain.ts';
 import { checkVantages } from '../../operations/hand-over/checks.ts';
 import { readSingleOperator } from '../../operations/single-operator.ts';
 import { needsSingleOperator, type Setup } from './phase.ts';
 
-/** Whether the operator's sign-in, options and machine will serve the later phases. */
+/** Whether the operator's sign-in, choices and machine will serve the later phases. */
 
 const checkSignIn = async (setup: Setup, config: ValidatorConfig): Promise<Diagnosis> => {
   const { context } = setup;
@@ -100,6 +101,16 @@ const describeDaemon = ({ answers }: Setup): Diagnosis => {
   );
 };
 
+/** A chain that needs this validator rules out custody gate, so that must show before any guard is installed. */
+const checkHalt = async (
+  { context }: Setup,
+  config: ValidatorConfig,
+): Promise<Record<string, Diagnosis>> => {
+  if (config.custody !== 'gate') return {};
+  const { check, diagnosis } = await checkChain(context, config);
+  return check === 'halt' ? { halt: diagnosis } : {};
+};
+
 export const checkOperator = async (setup: Setup, config: ValidatorConfig): Promise<Finding[]> => {
   const signIn = await attempt(() => checkSignIn(setup, config));
   const diagnoses = {
@@ -110,6 +121,7 @@ export const checkOperator = async (setup: Setup, config: ValidatorConfig): Prom
     statement: await checkStatement(setup, config),
     ...(config.chain.kind === 'systemd' && { daemon: describeDaemon(setup) }),
     'vantages-here': await checkVantages(setup.context, config),
+    ...(await checkHalt(setup, config)),
   };
   const subject = { validator: config.id, node: null };
   return Object.entries(diagnoses).map(([check, diagnosis]) => ({

@@ -23,6 +23,7 @@ import { toAddress, toSolanaFile } from '../../../test/support/key-holder.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { parseDraftText } from '../../io/validators-text.ts';
 import type { Context } from '../../operations/context.ts';
+import { activeActiveTradeOff } from '../../operations/draft/custody.ts';
 import { guardFilePath } from '../../operations/draft/next-steps.ts';
 import { readGuardFile } from '../../operations/nodes/guard-file.ts';
 import { openSshHost } from '../../operations/ssh/host.ts';
@@ -260,6 +261,58 @@ describe('at a terminal', () => {
     await run(['amber birch', 'one', sessionKeys, '']);
     const guard = { chain: { sessionKeys, rpc: 'http://127.0.0.1:9955' } };
     expect(readGuards()).toMatchObject([guard, guard]);
+  });
+});
+
+describe('custody gate', () => {
+  const recipient = `0x${'a1'.repeat(20)}`;
+  const nimbus = {
+    'vc.service': {
+      start: `/bin/nimbus_validator_client --data-dir=/vc --suggested-fee-recipient=${recipient}`,
+    },
+  };
+  const chains = [
+    ['cometbft', hub, amber.units, []],
+    ['ethereum', ethereum, nimbus, [recipient]],
+  ] as const;
+
+  describe.each(chains)('on %s', (_, chain, units, ofGuards) => {
+    beforeEach(() => {
+      // Without a power switch, a lease would need a question about attestation.
+      installFakeNodes({ amber: { ...amber, units }, birch: { ...birch, units, disks: 'erased' } });
+      watch({ chain });
+    });
+
+    test.each([
+      ['at a terminal', ['amber birch', '', 'gate', 'one', ...ofGuards]],
+      ['with answers', { ...both, custody: 'gate' }],
+    ])('is chosen %s', async (_source, input) => {
+      const { text } = await run(input);
+      expect(text.includes(activeActiveTradeOff)).toBe(Array.isArray(input));
+      const { custody, policy } = readConfig();
+      expect([custody, policy.onControlPlaneLoss]).toEqual(['gate', 'stop']);
+      const guard = { custody: 'gate', onControlPlaneLoss: 'stop' };
+      expect(readGuards()).toMatchObject([guard, guard]);
+    });
+
+    test('is not the default', async () => {
+      await run(both);
+      expect(readConfig().custody).toBe('release');
+    });
+  });
+
+  test.each([
+    ['custody', { chain: polkadot }, both],
+    ['custody', { chain: ethereum }, { ...both, mode: 'keymanager' }],
+    ['nodes', {}, { nodes: [{ name: 'amber' }] }],
+  ])('is refused at %s for %j, and nothing is written', async (field, entry, answers) => {
+    installFakeNodes({ amber, birch });
+    watch(entry);
+    const before = readFileSync(file, 'utf8');
+    await expect(run({ ...answers, custody: 'gate' })).rejects.toMatchObject({
+      field: expect.stringContaining(field) as string,
+    });
+    expect(readFileSync(file, 'utf8')).toBe(before);
   });
 });
 

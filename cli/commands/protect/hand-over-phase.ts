@@ -12,7 +12,7 @@ import { exitCodes } from '../../io/exit-codes.ts';
 import { hasHolderHandedOver } from '../../operations/admission/handed-over.ts';
 import { readArbiter, readLastLane } from '../../operations/arbiter-lanes.ts';
 import { activeActiveTradeOff } from '../../operations/draft/custody.ts';
-import { applyAndWait } from '../../operations/hand-over/apply-and-wait.ts';
+import { applyAndWait, formatSigning } from '../../operations/hand-over/apply-and-wait.ts';
 import { describeStopLength } from '../../operations/hand-over/wait.ts';
 import type { SshHost } from '../../operations/ssh/host.ts';
 import {
@@ -220,7 +220,12 @@ const run = async (setup: Setup): Promise<void> => {
     onEnrolled: () => beginOutage(setup, holder, { isEnrolled: true }),
     ...(config.custody === 'gate' && { addMembers: () => addMissingMembers(custodian, config) }),
   });
-  reportResult(setup, result);
+  // The other lines of an active-active enrolment advise on adding the members, which is done.
+  const hasMembers = config.custody === 'gate' && result.exitCode === undefined;
+  reportResult(
+    setup,
+    hasMembers ? { ...result, lines: [formatSigning(validator, result.json.downMs)] } : result,
+  );
   outage.end();
 };
 

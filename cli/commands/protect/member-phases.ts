@@ -28,6 +28,8 @@ import { formatRerun, Pause, readConfig, type Phase, type Setup } from './phase.
 const signingMs = 120_000;
 /** A guard drops the key at its next read of its membership. */
 const dropMs = 60_000;
+/** One attestation that a set of keys misses looks like silence until its next one is due. */
+const minSilentProbes = 3;
 
 const listNotSigning = async (context: Context, config: ValidatorConfig): Promise<NodeConfig[]> => {
   const { present, missing } = await readMembers(context, config);
@@ -92,10 +94,10 @@ const removeMember = async (
   config: ValidatorConfig,
   node: NodeConfig,
 ): Promise<boolean> => {
-  // `gate remove` asks before it removes the last live member.
-  const declining = { ...custodian, confirm: async () => false };
   const args = { subcommand: 'remove', validator: config.id, node: node.name };
-  if ((await gate(declining, args, {})).exitCode) return false;
+  // `chooseMember` has just heard from every member. The status, on which `gate remove` bases its
+  // question about the last live member, cannot date their reports this soon after the enrolment.
+  await gate(custodian, args, { yes: true });
   const hasDropped = async (): Promise<boolean> =>
     (await custodian.records.readReport(config.id, node.id))?.signing === false;
   return pollUntil(custodian, dropMs, hasDropped, Boolean);
@@ -108,7 +110,7 @@ interface Observation {
 
 /**
  * The node has dropped the key, so the arbiter's watermark covers all that it has signed. The wait
- * ends at the first sign of silence, because the validator is then down until the node is back.
+ * ends as soon as the chain shows silence, because the validator is then down until the node is back.
  */
 const observeOthers = async (context: Context, config: ValidatorConfig): Promise<Observation> => {
   const { clock } = context;
@@ -117,6 +119,7 @@ const observeOthers = async (context: Context, config: ValidatorConfig): Promise
   const height = getLastCoveredHeight(arbiter.watermark, getDutyNumbering(config));
   context.output.progress(`Waiting for the chain to show a signature above ${height}.`);
   let baselines: Baselines = {};
+  let silentProbes = 0;
   const probe = async (): Promise<Observation & { readonly isFinal: boolean }> => {
     const { signs, compared } = await probeForSignatures(
       context,
@@ -124,9 +127,16 @@ const observeOthers = async (context: Context, config: ValidatorConfig): Promise
       clock.timeout(getQueryMs(config)),
     );
     baselines = compared;
-    const hasPassed = (getLastSigned(compared) ?? 0) > height;
-    const isFinal = hasPassed || signs.state === 'stopped' || signs.state === 'still';
-    return { hasPassed, isFinal, message: signs.sentence };
+    const signed = getLastSigned(compared) ?? 0;
+    if (signed > height) {
+      return {
+        hasPassed: true,
+        isFinal: true,
+        message: `The chain shows a signature at ${signed}.`,
+      };
+    }
+    silentProbes = signs.state === 'stopped' || signs.state === 'still' ? silentProbes + 1 : 0;
+    return { hasPassed: false, isFinal: silentProbes >= minSilentProbes, message: signs.sentence };
   };
   const limitMs = getSignatureMinutes(config) * 60_000;
   return poll({ clock, limitMs, everyMs: getPollMs(config) }, probe, ({ isFinal }) => isFinal);

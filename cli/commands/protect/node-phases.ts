@@ -7,6 +7,7 @@ import {
   listFailedFences,
   listRequiredFences,
 } from '../../../core/fleet/fence-test.ts';
+import { listDifferentSettings } from '../../../core/guard/settings-digest.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { apply } from '../../operations/apply/apply.ts';
 import { fenceTest } from '../../operations/fence-test/fence-test.ts';
@@ -36,8 +37,18 @@ import { migrateGuardFiles } from '../../operations/nodes/migrate-files.ts';
 export const isPast = async (setup: Setup): Promise<boolean> =>
   setup.outage.isOngoing || hasBegunEnrolment(setup);
 
-const areNodesAdded = async (setup: Setup): Promise<boolean> =>
-  (await listNodesToAdd(setup.context, await readFileConfig(setup))).length === 0;
+/** A node's role and its guard both depend on the custody, which the file may have changed since. */
+const areNodesAdded = async (setup: Setup): Promise<boolean> => {
+  const { context } = setup;
+  const config = await readFileConfig(setup);
+  if ((await listNodesToAdd(context, config)).length > 0) return false;
+  const reports = await Promise.all(
+    config.nodes.map(({ id }) => context.records.readReport(config.id, id)),
+  );
+  return !reports.some((report) =>
+    listDifferentSettings(config, report?.build ?? '').includes('custody'),
+  );
+};
 
 export const describePhase: Phase = {
   title: 'Describe the nodes',

@@ -13,7 +13,6 @@ import {
   type Finding,
 } from '../../operations/checks/finding.ts';
 import { formatBriefly } from '../../operations/checks/format-findings.ts';
-import { checkChain } from '../../operations/hand-over/check-chain.ts';
 import { findMachine } from '../../operations/nodes/add.ts';
 import { connectAdmin, type Admin } from '../../operations/nodes/admin.ts';
 import { discoverNode } from '../../operations/nodes/discover.ts';
@@ -91,22 +90,12 @@ export class Survey {
     return ok('AWS knows it.');
   }
 
-  /** Nothing could resume a chain that halts at an active-active enrolment, so custody gate is no choice there. */
-  async #checkHalt(config: ValidatorConfig): Promise<Finding[]> {
-    if (config.custody !== 'gate') return [];
-    const { check, diagnosis } = await checkChain(this.#setup.context, config);
-    return check === 'halt' ? [{ check, validator: config.id, node: null, ...diagnosis }] : [];
-  }
-
   /** @throws Pause after it has listed every obstacle. */
   readonly review = async (
     config: ValidatorConfig,
     getUnit: (node: NodeConfig) => string,
   ): Promise<void> => {
-    const findings = [
-      ...(await checkOperator(this.#setup, config)),
-      ...(await this.#checkHalt(config)),
-    ];
+    const findings: Finding[] = await checkOperator(this.#setup, config);
     const seen: SeenNode[] = [];
     for (const node of config.nodes) {
       const { name } = node;

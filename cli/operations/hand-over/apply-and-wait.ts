@@ -154,6 +154,9 @@ const addAdvice = (result: Result, action: string): Result => {
   return { ...result, lines: [...result.lines, warning], next: action };
 };
 
+export const formatSigning = (id: string, downMs: number | undefined): string =>
+  `${id} signs through Baton.${downMs === undefined ? '' : ` ${formatDowntime(downMs)}`}`;
+
 const waitForSignature = async (
   { config, wait }: { readonly config: ValidatorConfig; readonly wait: HandOverWait },
   result: Result,
@@ -172,8 +175,7 @@ const waitForSignature = async (
     };
   }
   const { downMs } = signed;
-  const down = downMs === null ? '' : ` ${formatDowntime(downMs)}`;
-  const lines = [...listLines(result), `${id} signs through Baton.${down}`];
+  const lines = [...listLines(result), formatSigning(id, downMs ?? undefined)];
   const json = { ...result.json, ...(downMs !== null && { downMs }) };
   return addAdvice({ ...result, lines, json }, `baton doctor ${id}`);
 };

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Decrypter, Encrypter, generateIdentity, identityToRecipient } from 'age-encryption';
 import { describe, expect, test, vi } from 'vitest';
@@ -27,15 +27,30 @@ const [firstSeed = 1, lastSeed = 6] = chosen?.split('-').map(Number) ?? [];
 const seeds = Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);
 const settings = seeds.map((seed) => ({ seed, nodes: 1 + (seed % 2), isAlone: seed % 4 < 2 }));
 
+const leaseAdvice = /baton (switchover|failover|lower-floor|fence-test|retire|gate close)/;
+
+const gateSettings = seeds.map((seed) => ({
+  seed,
+  nodes: 2 + (seed % 2),
+  isAlone: seed % 4 < 2,
+  custody: 'gate' as const,
+}));
+
 const expectProtected = async (scene: Scene): Promise<void> => {
   const outcome = await playToEnd(scene);
   const story = scene.terminal.lines.join('\n');
-  const signer = scene.world.nodes.length === 1 ? 'amber' : 'birch';
+  const names = scene.world.nodes.map(({ machine }) => machine.name);
+  const isGate = scene.world.stack.config('hub-1')?.custody === 'gate';
+  const signer = names.slice(0, 2).at(-1);
+  expect(isGate, story).toBe(scene.operator.custody === 'gate');
+  if (isGate) expect(story).not.toMatch(leaseAdvice);
   expect(outcome, story).toEqual({
     gaveUp: undefined,
     silentOutage: undefined,
-    able: [signer],
-    signing: [signer],
+    able: isGate ? names : [signer],
+    signing: isGate
+      ? (expect.toSatisfy(({ length }: string[]) => length > 0) as unknown)
+      : [signer],
     doubleSigning: [],
     plainKeys: [],
   });
@@ -61,6 +76,39 @@ describe('at random', () => {
     for (const effect of [...lost, 'expired sign-in', 'wrong answer', 'changed fleet']) {
       expect(felt).toContain(effect);
     }
+  });
+});
+
+describe('active-active', () => {
+  const allHits: Hit[] = [];
+
+  test.each(gateSettings)('seed $seed ends with $nodes members that sign', async (setting) => {
+    const scene = await beginWatched(setting);
+    const hits = disturbAtRandom(scene);
+    await expectProtected(scene);
+    allHits.push(...hits);
+  });
+
+  test.skipIf(chosen)('together the seeds strike the hand-over and the take-out', () => {
+    // The take-out has the place of the switchover.
+    expect(allHits.map(({ phase }) => phase)).toEqual(
+      expect.arrayContaining(['hand-over', 'switchover']),
+    );
+  });
+
+  test('chosen in the file after the guards were installed, it installs them again', async () => {
+    const scene = await beginWatched({ seed: 0, nodes: 2, isAlone: true });
+    const { terminal, operator, world } = scene;
+    const answer = terminal.onQuestion;
+    terminal.onQuestion = (question) => (question.includes('now?') ? 'n' : answer(question));
+    expect((await terminal.protect()).exitCode).toBe(10);
+    const edited = readFileSync(world.file, 'utf8')
+      .replace('onControlPlaneLoss: hold', 'onControlPlaneLoss: stop')
+      .replace(/ +holder:/, '    custody: gate\n$&');
+    writeFileSync(world.file, edited);
+    terminal.onQuestion = answer;
+    operator.custody = 'gate';
+    await expectProtected(scene);
   });
 });
 

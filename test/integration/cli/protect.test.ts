@@ -7,6 +7,7 @@ import { Hosts } from '../../../cli/commands/protect/hosts.ts';
 import type { ProtectOptions, Setup } from '../../../cli/commands/protect/phase.ts';
 import { protect } from '../../../cli/commands/protect/protect.ts';
 import { prepareStandbys } from '../../../cli/commands/protect/standby-clients.ts';
+import { activeActiveTradeOff } from '../../../cli/operations/draft/custody.ts';
 import type { SshHost } from '../../../cli/operations/ssh/host.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -184,6 +185,25 @@ test('a failed check keeps the validator running', async () => {
 test('the consent to stop does not accept a halt of the chain', async () => {
   world.power = 40;
   expect(await run(['stop'])).toMatchObject({ exitCode: 4, phase: 'hand-over' });
+  expect(installer.handOvers).toBe(0);
+});
+
+test('with custody gate in the file, no consent stops a validator that the chain has come to need', async () => {
+  editFile(([entry]) => (entry.custody = 'gate'));
+  expect(await run([])).toMatchObject({ exitCode: 10, phase: 'hand-over' });
+  expect(world.lines.join()).toContain(activeActiveTradeOff);
+  world.power = 40;
+  expect(await run(['stop', 'statement-alone'])).toMatchObject({ exitCode: 7, phase: 'hand-over' });
+  expect(installer.handOvers).toBe(0);
+});
+
+test('answers that ask for another custody than the file stop nothing', async () => {
+  const given = { custody: 'gate', statement: cli.statement, confirm: ['stop'] };
+  const answers = cli.file('gate.json', JSON.stringify(given));
+  await expect(run([], { answers })).rejects.toMatchObject({
+    code: 'InputInvalid',
+    field: 'custody',
+  });
   expect(installer.handOvers).toBe(0);
 });
 

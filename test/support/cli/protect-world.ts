@@ -16,6 +16,7 @@ interface Entry {
   id: string;
   chain: object;
   vantages: unknown;
+  custody?: string;
   nodes?: unknown[];
   timing?: object;
 }

@@ -26,10 +26,11 @@ export class Operator {
   /** The offline storage. */
   readonly safe = tempDirForTest('safe-');
   errsNext = false;
+  /** Empty for the default. */
+  custody: string;
   readonly #world: World;
   readonly #terminal: Terminal;
   readonly #isAlone: boolean;
-  readonly #custody: string;
   #stuck: string | undefined;
 
   constructor(
@@ -40,7 +41,7 @@ export class Operator {
     this.#world = world;
     this.#terminal = terminal;
     this.#isAlone = isAlone;
-    this.#custody = custody;
+    this.custody = custody;
     terminal.onQuestion = (question) => this.#answer(question);
     terminal.onLine = (line) => {
       if (/Copy .* offline storage/.test(line)) this.#store();
@@ -63,7 +64,7 @@ export class Operator {
     const [, unreached] = /SSH destination of (\w+)/.exec(question) ?? [];
     if (unreached) return [unreached, 'elsewhere'];
     if (/names/i.test(question)) return [names.join(' '), names.toReversed().join(' ')];
-    if (question.includes('release or gate')) return [this.#custody, 'both'];
+    if (question.includes('release or gate')) return [this.custody, 'both'];
     if (/one.*two/.test(question)) return [this.#isAlone ? 'one' : 'two', 'three'];
     // Protect asks this if it could not check the instance for local disks.
     if (question.includes('ec2, redfish')) return ['ec2', 'ec3'];

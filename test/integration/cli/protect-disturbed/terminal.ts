@@ -23,7 +23,7 @@ const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const answerMs = durationMs(4_000);
 
 /** A killed command never removes its listeners. */
-const restoreListenersAfterTest = (): void => {
+export const restoreListenersAfterTest = (): void => {
   for (const signal of signals) {
     const before = process.listeners(signal);
     onTestFinished(() => {
