@@ -460,7 +460,7 @@ describe('the policy', () => {
   });
   test('custody gate says what it gains and risks, and leads to baton protect', async () => {
     const result = await run({ ...advanced, custody: 'gate' });
-    expect(result.printed.join()).toContain(activeActiveTradeOff);
+    expect(result.printed).toContain(activeActiveTradeOff);
     expect(result.lines.join()).toContain('baton protect hub-1');
   });
 
