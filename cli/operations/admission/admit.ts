@@ -16,6 +16,7 @@ import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
 import { BatonError } from '../../../core/errors.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { toRecordedVotes } from '../../../core/safety/recorded-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
@@ -168,17 +169,19 @@ const checkOwners = async (
   context: Context,
   plans: readonly AdmissionPlan[],
   readIndex: ReadIndex,
+  predecessor?: ValidatorId,
 ): Promise<KeyIndex> => {
   const purposes = plans.map(({ purpose }) => purpose);
   requireSafeTable(await context.tableCheck.safety(context.clock.timeout(tableMs)), purposes);
   const index = await readIndex();
-  for (const { query } of plans) await requireNoOtherOwner(context, index, query);
+  for (const { query } of plans) await requireNoOtherOwner(context, index, query, predecessor);
   return index;
 };
 
 /**
  * Everything that can refuse a key without waiting for the chain. Reads only.
  * @param reclaim exported validators whose key, the operator states, has come back.
+ * @param predecessor an owner that may still sign. `withClaims` makes no such exception.
  * @returns an admission for each request that concerns a key.
  * @throws BatonError TableUnsafe, KeyMissing, KeyInvalid, KeyInUse or StillInUse.
  */
@@ -186,6 +189,7 @@ export const checkAdmission = async (
   context: Context,
   requests: readonly AdmissionRequest[],
   reclaim: readonly string[] = [],
+  predecessor?: ValidatorId,
 ): Promise<Admission[]> => {
   // It reads every validator of the stack, so at most once, and only if a key is concerned.
   let indexing: Promise<KeyIndex> | undefined;
@@ -204,7 +208,7 @@ export const checkAdmission = async (
     plans.push(plan);
   }
   if (plans.length === 0) return [];
-  const index = await checkOwners(context, plans, readIndex);
+  const index = await checkOwners(context, plans, readIndex, predecessor);
   return plans.map((plan) => ({ ...plan, index }));
 };
 

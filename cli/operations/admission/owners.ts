@@ -135,7 +135,11 @@ const requireFenced = async (
   if (config.custody === 'gate') {
     const narrowed = narrowToKeys(config, keys);
     const arbiter = await readArbiter(context, narrowed);
-    if (arbiter?.phase === 'closed') return async () => [arbiter.watermark];
+    if (arbiter?.phase === 'closed') {
+      // A hand-back may have given the key to one of its nodes.
+      if (hold === 'listed') await requireRemovable(context, config, { isGone: true });
+      return async () => [arbiter.watermark];
+    }
     if (!arbiter) throw claimUnfinished(conflict, config);
     requireClosableLanes(conflict, hold, config);
     if (isKeySetStale(config, vault)) throw claimUnfinished(conflict, config);
@@ -201,6 +205,7 @@ const readNetworkSigns = async (
 
 /**
  * Reads only.
+ * @param predecessor an owner that is left out, for a check that comes before it is stopped.
  * @returns the claims as they were read, and a takeover for each former owner.
  * @throws BatonError KeyInUse.
  */
@@ -208,9 +213,11 @@ export const requireNoOtherOwner = async (
   context: OwnerContext,
   index: KeyIndex,
   query: OwnerQuery,
+  predecessor?: ValidatorId,
 ): Promise<{ keys: ClaimedKey[]; takeovers: (() => Promise<FormerDuties>)[] }> => {
   const keys = await readClaims(context, query.keys);
   const byOwner = groupByOwner(index, query, keys);
+  if (predecessor !== undefined) byOwner.delete(predecessor);
   const takeovers: (() => Promise<FormerDuties>)[] = [];
   for (const [id, owned] of byOwner) {
     const takeOver = await requireFenced(context, query, id, owned);

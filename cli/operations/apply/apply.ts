@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
 import { requireHistories } from '../admission/history.ts';
 import { requireChainsGoOn } from '../admission/needed-validator.ts';
@@ -122,6 +123,7 @@ const admit = (
   context: Context,
   { changes }: Changes,
   { reclaim }: ApplyOptions,
+  predecessor?: ValidatorId,
 ): Promise<Admission[]> =>
   checkAdmission(
     context,
@@ -131,7 +133,15 @@ const admit = (
       stored: before,
     })),
     reclaim?.split(','),
+    predecessor,
   );
+
+interface HandOver {
+  readonly config: ValidatorConfig;
+  /** The key's former id, which an operator stops during the wait. */
+  readonly predecessor?: ValidatorId | undefined;
+  readonly waitForSilence: () => Promise<Silence>;
+}
 
 /**
  * `baton apply`: validates the whole file, shows what would change, asks for confirmation, and only
@@ -142,7 +152,7 @@ export const apply = async (
   context: Context,
   file: string,
   options: ApplyOptions,
-  handOver?: { readonly config: ValidatorConfig; readonly waitForSilence: () => Promise<Silence> },
+  handOver?: HandOver,
 ): Promise<CommandResult<typeof applyJson>> => {
   const hashes = handOver ? await readOwnHashes(context, handOver.config) : '';
   const stored = await diffFile(context, file, options);
@@ -155,7 +165,7 @@ export const apply = async (
     .map(({ config }) => config);
   const attest = await readStatement(context, enrolling, options);
   requireStatement('enrolling', enrolling, attest);
-  const admissions = await admit(context, stored, options);
+  const admissions = await admit(context, stored, options, handOver?.predecessor);
   for (const line of await requireHistories(context, admissions)) context.output.progress(line);
   const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
   const newKeys = admissions.filter(({ mustBeSilent }) => mustBeSilent);
@@ -236,9 +246,12 @@ export const apply = async (
       ...job,
       starts: await readStartingPoints(context, readmitted),
     });
+    // The predecessor's retirement is a change of the fleet, but an expected one.
+    const isComplete =
+      options.config !== undefined || (handOver.predecessor !== undefined && pending.length === 1);
     const rest = `! ${file} or the fleet changed during the wait. For the rest, run: baton plan ${file}`;
     return {
-      lines: options.config ? lines : [...lines, rest],
+      lines: isComplete ? lines : [...lines, rest],
       json: { changes: [{ validator: handOver.config.id, kind: 'enrol' }], applied: true },
     };
   }

@@ -8,11 +8,13 @@ import { formatBriefly, formatTable } from '../checks/format-findings.ts';
 import { diffFile } from '../plan/changes.ts';
 import { isPrepared } from '../plan/monitored-changes.ts';
 import { listOwnKeyNodes, hasHolderHandedOver } from '../admission/handed-over.ts';
+import { findPredecessor } from '../admission/predecessor.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import { listLines, type CommandResult } from '../../io/output.ts';
 import { apply, type ApplyOptions, type Silence } from '../apply/apply.ts';
 import { findRecoveryCopy, type RecoveryOptions } from './check-recovery.ts';
+import { addAllMembers, waitForPredecessor } from './predecessor-wait.ts';
 import { checkReadiness, type CheckOptions } from './checks.ts';
 import {
   getSignatureMinutes,
@@ -190,6 +192,8 @@ const enrolAndWait = async (
   // From the stop on, a check only informs. The enrolment itself requires what safety needs.
   const isStopped = options.isStopped === true || (await hasHolderHandedOver(context, config));
   if (!isStopped) output.progress(`Checking ${id}. Nothing stops yet.`);
+  const mayHavePredecessor = !isStopped && !options.prepareHandOver;
+  const predecessor = mayHavePredecessor ? await findPredecessor(context, config) : undefined;
   const copy = findRecoveryCopy(file, config, options);
   const profiles = isStopped ? [] : await checkProfiles(context);
   const { findings, wouldHalt } = await checkReadiness(context, config, {
@@ -197,6 +201,7 @@ const enrolAndWait = async (
     identity: options.identity,
     reclaim: options.reclaim?.split(','),
     isStopped,
+    predecessor,
     checkClient: options.checkClient,
   });
   const checks: Finding[] = [...profiles, ...findings];
@@ -214,7 +219,7 @@ const enrolAndWait = async (
   if (!isStopped && copy === undefined && config.kmsKey === undefined) {
     await confirmNoRecovery(context, config, options);
   }
-  if (!isStopped && !options.prepareHandOver) {
+  if (mayHavePredecessor && predecessor === undefined) {
     output.progress(
       `${id} will not sign for ${describeStopLength(config)}. Expect an alert about that.`,
     );
@@ -226,17 +231,23 @@ const enrolAndWait = async (
   const waitForSilence = async (): Promise<Silence> => {
     if (wouldHalt && !(await confirmStatement())) return 'declined';
     const handOver = await options.prepareHandOver?.();
-    if (!handOver) await announce(context, config);
-    const silence = await wait.forSilence(handOver?.());
+    if (!handOver && predecessor === undefined) await announce(context, config);
+    const silence = await (predecessor === undefined
+      ? wait.forSilence(handOver?.())
+      : waitForPredecessor(context, { config, predecessor, wait }));
     if (silence === 'confirmed') return silence;
     if (silence !== 'unconfirmed') throw await notEnrolled(context, config, silence);
     return wouldHalt || (await confirmStatement()) ? 'attested' : 'declined';
   };
-  const applied = await apply(context, file, options, { config, waitForSilence });
+  const applied = await apply(context, file, options, { config, predecessor, waitForSilence });
   const result = { ...applied, json: { ...applied.json, checks } };
-  if (!applied.json.applied || (config.custody === 'gate' && !options.addMembers)) return result;
+  const addMembers = predecessor ? () => addAllMembers(context, config) : options.addMembers;
+  if (!applied.json.applied || (config.custody === 'gate' && !addMembers)) return result;
   options.onEnrolled?.();
-  await options.addMembers?.();
+  await addMembers?.();
+  // The enrolment's own line advises adding the members.
+  if (predecessor)
+    return waitForSignature({ config, wait }, { ...result, lines: [`${id} is enrolled.`] });
   // Nothing lowers an arbiter.
   if (!wouldHalt || config.custody === 'gate') return waitForSignature({ config, wait }, result);
   const next = `  The chain stays halted until: baton lower-floor ${id} --reason "hand-over", then baton approve ${id}`;

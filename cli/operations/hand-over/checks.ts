@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs, listDistinct } from '../../../core/config/vantage.ts';
-import type { Term } from '../../../core/safety/ids.ts';
+import type { Term, ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { checkKeyFiles } from '../checks/check-key-files.ts';
 import { checkPrepared } from '../checks/check-prepared.ts';
@@ -21,6 +21,8 @@ export interface CheckOptions {
   readonly copy: string | undefined;
   readonly identity: string | undefined;
   readonly reclaim: readonly string[] | undefined;
+  /** The key's former id, which signs until an operator stops it. */
+  readonly predecessor?: ValidatorId | undefined;
   /** The validator is down, so the checks that take time are left out. */
   readonly isStopped: boolean;
   readonly checkClient?: (() => Promise<Diagnosis>) | undefined;
@@ -116,12 +118,14 @@ const checkNodes = async (context: Context, config: ValidatorConfig): Promise<Fi
 const checkKey = async (
   context: Context,
   config: ValidatorConfig,
-  { copy, identity, reclaim }: CheckOptions,
+  { copy, identity, reclaim, predecessor }: CheckOptions,
 ): Promise<[string, Diagnosis][]> => {
   const admissions: Admission[] = [];
   const admission = await attempt(async () => {
-    admissions.push(...(await checkAdmission(context, [{ config, purpose: 'enrol' }], reclaim)));
-    return ok('The key matches the configuration and the network, and no other validator has it.');
+    const request = { config, purpose: 'enrol' } as const;
+    admissions.push(...(await checkAdmission(context, [request], reclaim, predecessor)));
+    const others = predecessor === undefined ? 'no other validator' : `only ${predecessor}`;
+    return ok(`The key matches the configuration and the network, and ${others} has it.`);
   });
   const vault = admissions[0]?.vault;
   if (!vault) return [['admission', admission]];
@@ -145,7 +149,9 @@ export const checkReadiness = async (
     checkChain(context, config),
   ]);
   const diagnoses: [string, Diagnosis][] = [...key, ['vantages-here', vantages]];
-  if (!isStopped) diagnoses.push(['signer', await attempt(() => checkHolder(context, config))]);
+  if (!isStopped && options.predecessor === undefined) {
+    diagnoses.push(['signer', await attempt(() => checkHolder(context, config))]);
+  }
   diagnoses.push([chain.check, chain.diagnosis]);
   const own = diagnoses.map(([check, diagnosis]): Finding => ({
     check,

@@ -1,8 +1,10 @@
 import { isRefusal } from '../../../adapters/aws/poll.ts';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../../core/safety/time.ts';
 import { listOwnKeyNodes } from '../admission/handed-over.ts';
+import { hasStopped } from '../admission/predecessor.ts';
 import { SilenceWatch } from '../admission/silence.ts';
 import type { Context } from '../context.ts';
 import { describeFailure } from '../nodes/step.ts';
@@ -82,6 +84,15 @@ export class HandOverWait {
       await clock.sleep(pollMs, signal).catch(() => undefined);
     }
     return 'timeout';
+  }
+
+  /** A silent chain is not enough here, because a lease that has not ended can give the key out again. */
+  forStop(predecessor: ValidatorId): Promise<'stopped' | Unfinished> {
+    return this.#poll(maxSilenceMinutes, async () => {
+      await this.#watch.probe();
+      if (await hasStopped(this.#context, predecessor)) return 'stopped';
+      return this.#explain(`the lease of ${predecessor} to end`);
+    });
   }
 
   /**
