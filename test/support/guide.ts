@@ -52,7 +52,7 @@ const parseBlocks = (markdown: string): Block[] => {
   return blocks;
 };
 
-const splitCommands = (script: string): string[] =>
+export const splitCommands = (script: string): string[] =>
   script
     .replaceAll(/\s*\\\n\s*/g, ' ')
     .split('\n')
@@ -104,6 +104,13 @@ export class Guide {
     const found = this.#blocks.find((one) => one.heading === heading && one.language === language);
     if (found === undefined) throw new Error(`"${heading}" has no ${language} block`);
     return this.#use(found);
+  }
+
+  /** Every block between this heading and the next of any level. @throws Error if there is none. */
+  blocks(heading: string): Pick<Block, 'language' | 'body'>[] {
+    const blocks = this.#blocks.filter((block) => block.heading === heading);
+    if (blocks.length === 0) throw new Error(`The guide has no blocks under "${heading}"`);
+    return blocks.map((block) => ({ language: block.language, body: this.#use(block) }));
   }
 
   /** The steps between this heading and the next of any level. @throws Error if there is none. */

@@ -5,6 +5,7 @@ import { parse } from 'yaml';
 import { root } from '../../../adapters/os/installation.ts';
 import { settings } from '../../safety/sim/drivers/clients/lightning.ts';
 import { Guide } from '../../support/guide.ts';
+import { changedId, readChange, readWayOut } from '../../support/life-cycle/checklists.ts';
 
 /**
  * Only `.ci/run --full` runs the guides against real clients. This check finds at once an edit
@@ -50,6 +51,18 @@ test.each(['cosmos-guide.rig.test.ts', 'stages.rig.test.ts', 'life-cycle/enter.t
     }
   },
 );
+
+test('the life cycle can follow every block of the checklists for active-active', () => {
+  const change = readChange({ amber: 'a', birch: 'b', cedar: 'c' });
+  expect(change).toContainEqual({
+    command: expect.stringContaining(' --wait') as string,
+    meanwhile: ['baton retire hub-1 --stop'],
+  });
+  for (const item of change.filter((one) => 'fields' in one)) {
+    expect(parse(item.fields)).toMatchObject([{ id: changedId }]);
+  }
+  expect(readWayOut(changedId)).toContainEqual({ command: `baton gate close ${changedId}` });
+});
 
 test('the simulator runs Lightning with the settings of its guide', () => {
   const file = Guide.read('docs/guides/other-chains.md').block('Lightning', 'yaml');

@@ -130,6 +130,8 @@ export const getBudgetMs = (step: BudgetedStep, arrangement: Arrangement, pace: 
     watch: 0,
     'hand over': arrangement === 'refused' ? 0 : handOverMs,
     'protect at the terminal': handOverMs + moveMs,
+    // The members are ready before the holder stops, so no client restarts while nothing signs.
+    'change to active-active': handOverMs - restartMs - commandMs,
     'switch over': moveMs,
     'switch back': moveMs,
     'renew the term': moveMs,

@@ -24,10 +24,7 @@ const checkStatus = async (life: Life): Promise<void> => {
     assert.equal(health, signers.length > 0 ? 'healthy' : 'failing');
     if (life.arrangement === 'active-active') {
       const open = nodes.filter(({ guard, report }) => guard === 'alive' && report?.signing);
-      assert.deepEqual(
-        open.map(({ name }) => name),
-        signers,
-      );
+      assert.deepEqual(open.map(({ name }) => name).toSorted(), signers.toSorted());
     } else {
       const holder = nodes.find(({ id }) => id === lease?.holder)?.name;
       assert.deepEqual([lease?.phase, holder], ['HELD', life.holder]);

@@ -53,6 +53,7 @@ const silence: Expectation = { required: [], allowed: [] };
 
 const ofOwnSteps: Readonly<Record<OwnStepName, Expectation>> = {
   'protect at the terminal': { ...ofNewTerm, allowed: ['stopped'] },
+  'change to active-active': silence,
   // The nodes and the vantages are down during the upgrade.
   'change the chain id': {
     required: [],
@@ -78,6 +79,10 @@ const expectOf = (
   step: StepName | OwnStepName,
   hasMoved: boolean,
 ): Expectation => {
+  // Members need no switchover, so their set-up sends what a hand-over does.
+  if (step === 'protect at the terminal' && arrangement === 'active-active') {
+    return expectOf(arrangement, 'hand over', hasMoved);
+  }
   if (step in ofOwnSteps) return ofOwnSteps[step as OwnStepName];
   if (step === 'hand over') {
     return { required: [], allowed: ['stopped'] };

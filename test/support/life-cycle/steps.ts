@@ -34,6 +34,7 @@ export const systemdSteps: readonly StepName[] = [
 /** The steps that only some rows have, and only on the rig. */
 export type OwnStepName =
   | 'protect at the terminal'
+  | 'change to active-active'
   | 'upgrade under cosmovisor'
   | 'change the chain id'
   | 'change the policy'

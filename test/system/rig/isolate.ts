@@ -23,6 +23,7 @@ const resultFile = 'result.json';
 const logFiles = [
   'amber.journal',
   'birch.journal',
+  'cedar.journal',
   'functions.log',
   'lines',
   'notes',

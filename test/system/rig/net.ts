@@ -12,8 +12,12 @@ const bridge = 'br0';
 const hosts = { chain: '10.77.0.1', cloud: '10.77.0.4', ledger: '10.77.0.5' } as const;
 const commandMs = 10_000;
 
-export const nodeAddress = { amber: '10.77.0.2', birch: '10.77.0.3' } as const;
-export type NodeName = keyof typeof nodeAddress;
+export const nodeAddress = { amber: '10.77.0.2', birch: '10.77.0.3', cedar: '10.77.0.6' } as const;
+type MachineName = keyof typeof nodeAddress;
+/** The machines of every test. Only a change to three members also boots cedar. */
+export const nodePair = ['amber', 'birch'] as const;
+export type NodeName = (typeof nodePair)[number];
+
 export const { cloud: cloudAddress, chain: chainAddress, ledger: ledgerAddress } = hosts;
 
 /** What a node can be cut off from. `all` means everything but itself. */
@@ -24,11 +28,11 @@ const run = (...argv: string[]): void => {
   const [program = '', ...args] = argv;
   execFileSync(program, args, { stdio: 'pipe', timeout: commandMs });
 };
-const runInNode = (node: NodeName, ...argv: string[]): void => {
+const runInNode = (node: MachineName, ...argv: string[]): void => {
   run('ip', 'netns', 'exec', node, ...argv);
 };
 
-const joinNode = (node: NodeName): void => {
+const joinNode = (node: MachineName): void => {
   run('ip', 'netns', 'add', node);
   run('ip', 'link', 'add', `v-${node}`, 'type', 'veth', 'peer', 'name', 'host0', 'netns', node);
   run('ip', 'link', 'set', `v-${node}`, 'master', bridge, 'up');
@@ -67,11 +71,11 @@ export const setUpNetwork = (): void => {
       '127.0.0.1',
     );
   }
-  for (const node of ['amber', 'birch'] as const) joinNode(node);
+  for (const node of [...nodePair, 'cedar'] as const) joinNode(node);
 };
 
 /** Makes a server on the test's loopback appear on a node's own, also after a reboot. */
-export const forwardPort = (node: NodeName, serverPort: string, nodePort = serverPort): void => {
+export const forwardPort = (node: MachineName, serverPort: string, nodePort = serverPort): void => {
   runInNode(
     node,
     'sh',
@@ -82,7 +86,7 @@ export const forwardPort = (node: NodeName, serverPort: string, nodePort = serve
   );
 };
 
-const nodes = [nodeAddress.amber, nodeAddress.birch];
+const nodes = Object.values(nodeAddress);
 const getAddresses = (target: Exclude<CutTarget, 'all'>): string[] => {
   if (target === 'cloud') return [hosts.cloud];
   return target === 'peer' ? nodes : [hosts.chain, hosts.ledger, ...nodes];
@@ -90,7 +94,7 @@ const getAddresses = (target: Exclude<CutTarget, 'all'>): string[] => {
 
 /** Drops every packet between a node and `target`, in one direction or both. */
 export const cut = (
-  node: NodeName,
+  node: MachineName,
   target: CutTarget,
   directions: readonly Direction[] = ['out', 'in'],
 ): void => {
@@ -124,10 +128,10 @@ export const cut = (
 };
 
 /** For a service that shares its address with the chain. */
-export const cutPort = (node: NodeName, port: string): void => {
+export const cutPort = (node: MachineName, port: string): void => {
   runInNode(node, 'iptables', '-A', 'OUTPUT', '-p', 'tcp', '--dport', port, '-j', 'DROP');
 };
 
-export const heal = (node: NodeName): void => {
+export const heal = (node: MachineName): void => {
   runInNode(node, 'iptables', '-F');
 };

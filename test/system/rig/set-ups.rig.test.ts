@@ -29,7 +29,15 @@ const installPackage = (): string => {
 
 const selected = rowNames.filter((name) => name === (process.env['BATON_ROW'] ?? name));
 
-test.each(selected)('the life of %s', async (row) => {
+const lives = selected.flatMap((name) => {
+  const { changesFrom } = rigRows[name];
+  return [
+    { title: name, row: name, change: false },
+    ...(changesFrom ? [{ title: `${name}-by-change`, row: changesFrom, change: true }] : []),
+  ];
+});
+
+test.each(lives)('the life of $title', async ({ title, row, change }) => {
   expect(findMissingRequirement()).toBeNull();
   const { build, runsContainers } = rigRows[row];
   const installation = process.env['BATON_RIG_PREFIX'] ?? installPackage();
@@ -40,10 +48,10 @@ test.each(selected)('the life of %s', async (row) => {
   if (client !== null) process.stdout.write(`Real client: ${client} ${version}\n`);
   await ensureVenv(root, console.error);
   const packages = [...rigPackages, ...(runsContainers ? ['docker.io', 'busybox-static'] : [])];
-  const logFolder = join(root, '.cache/rig/logs/life-cycle', row);
+  const logFolder = join(root, '.cache/rig/logs/life-cycle', title);
   const faults = await runIsolated<string[]>({
     program: join(import.meta.dirname, 'life-cycle', 'child.ts'),
-    flags: { row, installation, rootfs: rootfs(packages) },
+    flags: { row, change, installation, rootfs: rootfs(packages) },
     timeoutMs: rowMs,
     logFolder,
   }).catch((error: unknown) => [String(error)]);

@@ -18,7 +18,7 @@ export class SshClient {
     this.#dir = dir;
   }
 
-  /** Puts an `ssh` into this folder that knows only the rig's machines. */
+  /** Puts an `ssh` and an `scp` into this folder that know only the rig's machines. */
   install(bin: string): void {
     const dir = this.#dir;
     mkdirSync(dir);
@@ -33,9 +33,10 @@ export class SshClient {
         UserKnownHostsFile ${dir}/known_hosts
         StrictHostKeyChecking yes\n`,
     );
-    writeFileSync(join(bin, 'ssh'), `#!/bin/sh\nexec /usr/bin/ssh -F ${dir}/config "$@"\n`, {
-      mode: 0o755,
-    });
+    for (const program of ['ssh', 'scp']) {
+      const script = `#!/bin/sh\nexec /usr/bin/${program} -F ${dir}/config "$@"\n`;
+      writeFileSync(join(bin, program), script, { mode: 0o755 });
+    }
   }
 
   /**
@@ -51,7 +52,7 @@ export class SshClient {
     const { exitCode, stdout, stderr } = await machine.run(
       `set -e
       useradd --create-home --shell /bin/bash ${user}
-      mkdir -p /run/sshd /home/${user}/.ssh
+      mkdir -p /home/${user}/.ssh
       echo '${readFileSync(join(this.#dir, 'id.pub'), 'utf8')}' >/home/${user}/.ssh/authorized_keys
       printf '%s\\n' ${variables.join(' ')} >/etc/environment
       printf '%s\\n' 'Defaults env_file=/etc/environment, !fqdn' '${user} ALL=(ALL) NOPASSWD:ALL' \\
@@ -63,6 +64,12 @@ export class SshClient {
     );
     if (exitCode !== 0) throw new Error(`setting up SSH on ${name} failed: ${stderr}`);
     appendFileSync(join(this.#dir, 'known_hosts'), `${name} ${stdout}`);
+    await this.reconnect(name, machine);
+  }
+
+  /** Call it after each boot, because the connection enters the namespaces of that boot. */
+  async reconnect(name: string, machine: Pick<RigMachine, 'run' | 'initPid'>): Promise<void> {
+    await machine.run('mkdir -p /run/sshd', {}, setUpMs);
     writeFileSync(
       join(this.#dir, `${name}.host`),
       `Host ${name}

@@ -202,6 +202,12 @@ export class Workstation {
     this.aws.inventory.records.set(id, homeSite);
   }
 
+  /** Lets `ssh NAME` reach a machine that has booted again. */
+  async reconnectSsh(name: string): Promise<void> {
+    const { machine } = this.#machines.get(name) ?? assert.fail(`${name} has not booted`);
+    await this.#ssh.reconnect(name, machine);
+  }
+
   /** Runs a script as root on a machine, and returns its standard output. */
   async on(name: string, script: string): Promise<string> {
     const result = await this.#machines

@@ -4,13 +4,20 @@ import { parseArgs } from 'node:util';
 import type { RowName } from '../../../support/life-cycle/rows.ts';
 import { reportAndExit } from '../isolate.ts';
 import { startDeployment } from './deployment.ts';
-import { live } from './live.ts';
+import { live, liveThroughChange } from './live.ts';
 
 /** One row of the life cycle. `runIsolated` starts it, so its servers and machines end with it. */
 
 const text = { type: 'string', default: '' } as const;
 const { values } = parseArgs({
-  options: { row: text, dir: text, rootfs: text, group: text, installation: text },
+  options: {
+    row: text,
+    dir: text,
+    rootfs: text,
+    group: text,
+    installation: text,
+    change: { type: 'boolean', default: false },
+  },
 });
 process.env['TMPDIR'] = values.dir;
 
@@ -19,11 +26,15 @@ const log = (line: string): void => {
 };
 
 const main = async (): Promise<string[]> => {
-  const deployment = await startDeployment(values.row as RowName, values, log);
+  const deployment = await startDeployment(
+    values.row as RowName,
+    { ...values, hasThirdNode: values.change },
+    log,
+  );
   try {
-    return await live(deployment, log);
+    return await (values.change ? liveThroughChange : live)(deployment);
   } finally {
-    for (const machine of deployment.machines) {
+    for (const machine of [...deployment.machines, ...deployment.spares]) {
       writeFileSync(join(values.dir, `${machine.name}.journal`), await machine.journal());
     }
   }

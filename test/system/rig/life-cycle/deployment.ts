@@ -10,7 +10,7 @@ import { Workstation } from '../workstation.ts';
 import { Machine } from './machine.ts';
 import { Operator } from './operator.ts';
 import { rigRows, type RigRow } from './rows.ts';
-import type { SetUp } from './set-up.ts';
+import type { SetUp, SetUpOptions } from './set-up.ts';
 import { Terminal } from './terminal.ts';
 
 /** One row of the life cycle on the rig. */
@@ -25,9 +25,13 @@ export interface Deployment {
   readonly operator: Operator;
   readonly setUp: SetUp;
   readonly machines: readonly [amber: Machine, ...standbys: Machine[]];
+  /** Machines that stay off until the change to active-active. */
+  readonly spares: readonly Machine[];
+  readonly log: (text: string) => void;
 }
 
-type DeploymentOptions = Readonly<Record<'dir' | 'rootfs' | 'group' | 'installation', string>>;
+type DeploymentOptions = Readonly<Record<'dir' | 'rootfs' | 'group' | 'installation', string>> &
+  Pick<SetUpOptions, 'hasThirdNode'>;
 
 /** Starts a row's chain. Its machines are still off, and its account is empty. */
 export const startDeployment = async (
@@ -46,9 +50,11 @@ export const startDeployment = async (
   const create = (node: NodeName): Machine => new Machine({ ...shared, name: node });
   const isAlone = arrangement === 'one-node' || arrangement === 'refused';
   const machines = [create('amber'), ...(isAlone ? [] : [create('birch')])] as const;
-  const usesProtect = arrangement !== 'active-active' && arrangement !== 'stash';
+  // The set-ups of the other chains know only two machines, so the type leaves cedar out.
+  const spares = options.hasThirdNode ? [create('cedar' as NodeName)] : [];
+  const usesProtect = arrangement !== 'stash';
   const parts = { station, operator, setUp, machines };
   const terminal = setUp.terminal && new Terminal(setUp.terminal, parts, log);
   const isFake = realClients[chain] === null;
-  return { ...parts, arrangement, usesProtect, isFake, terminal, row };
+  return { ...parts, spares, arrangement, usesProtect, isFake, terminal, row, log };
 };

@@ -28,8 +28,11 @@ const configureRootsTools = (machine: Machine): void => {
   machine.write('/root/.aws/config', '[default]\nuse_fips_endpoint=true\n', 0o600);
 };
 
-const startMachines = async (deployment: Deployment): Promise<void> => {
-  const { usesProtect, row, station, setUp, machines } = deployment;
+export const startMachines = async (
+  deployment: Deployment,
+  machines: readonly Machine[] = deployment.machines,
+): Promise<void> => {
+  const { usesProtect, row, station, setUp } = deployment;
   for (const machine of machines) {
     for (const url of await station.listUrls(machine.name)) machine.forward(url);
     await machine.boot();
@@ -98,8 +101,6 @@ export const handOver = async (deployment: Deployment): Promise<void> => {
   await holder.type(command);
   const output = await applying;
   await holder.type(`rm -rf /var/lib/baton/${setUp.validator}/hand-over/[0-9]*`);
-  // Nothing signs before it has members, and no key ever moves.
-  if (deployment.arrangement === 'active-active') return;
   operator.compare(apply, output);
   await operator.follow(manual.step('Switch over'));
 };

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { waitForSigners } from '../../../support/life-cycle/check.ts';
 import type { Environment, FleetStatus, MachineEvent } from '../../../support/life-cycle/life.ts';
+import { leaveActiveActive } from './checklists.ts';
 import type { Deployment } from './deployment.ts';
 import { deploy, handOver, prepare, watch } from './enter.ts';
 import { eventually } from './eventually.ts';
@@ -31,6 +32,18 @@ const cause = async (
     'kill if hung': `pkill -KILL --runstates T ${client} || [ $? = 1 ]`,
   };
   return machine.type(scripts[event]);
+};
+
+/** For an action that is only a part of its step, such as the way back without its last reboot. */
+const logDowntime = async (
+  { setUp: { meter }, log }: Deployment,
+  name: string,
+  action: () => Promise<void>,
+): Promise<void> => {
+  const beforeMs = await meter?.countMissedMs();
+  await action();
+  const afterMs = await meter?.countMissedMs();
+  log(`COST ${name}: missed ${Number(afterMs) - Number(beforeMs)} ms of duties`);
 };
 
 export const toEnvironment = (deployment: Deployment): Environment => {
@@ -65,11 +78,15 @@ export const toEnvironment = (deployment: Deployment): Environment => {
       await handOver(deployment);
     },
     goBack: async (holder) => {
-      await operator.type(`age -d -i ${identity} -o recovered ${validator}.key.age`);
-      await setUp.goBack(getMachine(holder), operator.read('recovered'));
-      await waitForSigners(environment, [holder]);
-      // Active-active members lose their guards before the key is back.
-      if (arrangement !== 'active-active') {
+      if (arrangement === 'active-active') {
+        await logDowntime(deployment, 'leave active-active', async () => {
+          await leaveActiveActive(deployment);
+          await waitForSigners(environment, [holder]);
+        });
+      } else {
+        await operator.type(`age -d -i ${identity} -o recovered ${validator}.key.age`);
+        await setUp.goBack(getMachine(holder), operator.read('recovered'));
+        await waitForSigners(environment, [holder]);
         await operator.type(`baton node remove --all --validator ${validator}`);
       }
       await Promise.all(machines.map((machine) => machine.reboot()));

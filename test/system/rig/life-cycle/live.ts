@@ -9,7 +9,9 @@ import { expectMove, runAction, runStep } from '../../../support/life-cycle/acti
 import { runControl } from '../../../support/life-cycle/check.ts';
 import { beginLife, type Life } from '../../../support/life-cycle/life.ts';
 import { listSteps, systemdSteps, type StepName } from '../../../support/life-cycle/steps.ts';
+import { changeToActiveActive, planChange } from './checklists.ts';
 import type { Deployment } from './deployment.ts';
+import { startMachines } from './enter.ts';
 import { toEnvironment } from './environment.ts';
 import type { Machine } from './machine.ts';
 import { runOwnStep } from './own-step.ts';
@@ -33,16 +35,18 @@ const planSteps = (deployment: Deployment, life: Life): Step[] => {
     { name, run: () => runStep(life, name) },
   ]);
   if (!terminal) return steps;
-  // At a terminal, one command hands over and switches over.
+  // At a terminal, one command hands over and switches over, or takes a member out and back in.
+  const hasMembers = arrangement === 'active-active';
   const name = 'protect at the terminal';
   const protect = (): Promise<void> => {
     life.stage = 'protected';
-    expectMove(life);
+    if (hasMembers) life.signers = life.environment.nodes;
+    else expectMove(life);
     return terminal.protect();
   };
   const merged: Step = { name, run: () => runAction(life, name, protect) };
   return steps
-    .filter((step) => step.name !== 'switch over')
+    .filter((step) => hasMembers || step.name !== 'switch over')
     .map((step) => (step.name === 'hand over' ? merged : step));
 };
 
@@ -59,12 +63,8 @@ const readWatermark = async ({ station, setUp }: Deployment): Promise<Watermark>
 };
 
 /** @returns the faults that do not keep the later steps from running. */
-export const live = async (
-  deployment: Deployment,
-  log: (text: string) => void,
-): Promise<string[]> => {
-  const { arrangement, operator, station, setUp, machines } = deployment;
-  const life = beginLife(arrangement, toEnvironment(deployment));
+const takeSteps = async (deployment: Deployment, life: Life, steps: Step[]): Promise<string[]> => {
+  const { station, setUp, machines, log } = deployment;
   const getHolder = (): Machine =>
     machines.find(({ name }) => name === life.holder) ?? assert.fail();
   const faults: string[] = [];
@@ -72,7 +72,7 @@ export const live = async (
     log(`FAULT ${fault}`);
     faults.push(fault);
   };
-  for (const { name, run } of planSteps(deployment, life)) {
+  for (const { name, run } of steps) {
     log(`STEP ${name}`);
     const take = async (): Promise<Machine> => {
       const outcome = await run();
@@ -91,7 +91,39 @@ export const live = async (
     } else await take();
     assert.deepEqual([...station.aws.court.refused], [], 'a policy has refused a call');
   }
+  return faults;
+};
+
+const endLife = async (deployment: Deployment, life: Life, steps: Step[]): Promise<string[]> => {
+  const { operator, log } = deployment;
+  const faults = await takeSteps(deployment, life, steps);
   log('STEP control');
   await runControl(life);
   return [...faults, ...operator.missingLines.map((line) => `not printed: ${line}`)];
+};
+
+/** @returns the faults. */
+export const live = (deployment: Deployment): Promise<string[]> => {
+  const life = beginLife(deployment.arrangement, toEnvironment(deployment));
+  return endLife(deployment, life, planSteps(deployment, life));
+};
+
+/** Two protected nodes become three members, which then leave Baton. @returns the faults. */
+export const liveThroughChange = async (deployment: Deployment): Promise<string[]> => {
+  const before = beginLife(deployment.arrangement, toEnvironment(deployment));
+  const steps = planSteps(deployment, before);
+  const untilProtected = steps.slice(0, steps.findIndex(({ name }) => name === 'switch back') + 1);
+  const faults = await takeSteps(deployment, before, untilProtected);
+
+  await startMachines(deployment, deployment.spares);
+  const changed = planChange(deployment);
+  const environment = toEnvironment(changed);
+  const { arrangement } = changed;
+  const life: Life = { ...before, arrangement, environment, signers: environment.nodes };
+  const name = 'change to active-active';
+  const rest: Step[] = [
+    { name, run: () => runAction(life, name, () => changeToActiveActive(changed)) },
+    { name: 'go back', run: () => runStep(life, 'go back') },
+  ];
+  return [...faults, ...(await endLife(changed, life, rest))];
 };

@@ -8,7 +8,11 @@ import { eventually } from './eventually.ts';
 
 /** An EC2 instance of the life cycle, with a network of its own, so that it has the guide's ports. */
 
-export const machineIds = { amber: 'i-0a11ce0000000001', birch: 'i-0b0b000000000002' };
+export const machineIds = {
+  amber: 'i-0a11ce0000000001',
+  birch: 'i-0b0b000000000002',
+  cedar: 'i-0ceda00000000003',
+};
 
 const commandMs = 600_000;
 /** A login shell, in which sudo keeps the account's endpoints. */

@@ -4,6 +4,7 @@ import { parse, parseDocument } from 'yaml';
 import { listRoleApprovers } from '../../../../core/config/roles.ts';
 import { answerPrompt, type Typing } from '../../../integration/accounts/terminal.ts';
 import { findMissingLines, type GuideStep } from '../../../support/guide.ts';
+import { nodePair } from '../net.ts';
 import type { Workstation } from '../workstation.ts';
 import { machineIds, type Machine } from './machine.ts';
 
@@ -115,7 +116,7 @@ export class Operator {
     const validator = {
       id: options.validator,
       holder: 'amber',
-      nodes: Object.entries(machineIds).map(([name, id]) => ({ name, id, power: true })),
+      nodes: nodePair.map((name) => ({ name, id: machineIds[name], power: true })),
       vantages: options.vantages.map((url, index) => ({ name: `rpc-${index + 1}`, url })),
       policy: { approvers: listRoleApprovers('baton', 'approver') },
       ...(parse(shown) as object),

@@ -32,6 +32,8 @@ export interface RigRow {
   readonly usesIdentityCenter?: boolean;
   /** The machine is also removed once, and added again. */
   readonly isOutsideEc2?: boolean;
+  /** A second life begins as that row, and changes to this row's arrangement. */
+  readonly changesFrom?: RowName;
 }
 
 const readVersion = (program: string, args: string[], pattern = /(\d+\.\d+\.\d+\S*)/): string => {
@@ -101,6 +103,7 @@ export const rigRows: Readonly<Record<RowName, RigRow>> = {
   'cometbft-active-active': {
     ...cometbft,
     start: (options) => startCometbft(options, 'active-active'),
+    changesFrom: 'cometbft-two-nodes',
   },
   'ethereum-signer': { ...prysm, start: (options) => startEthereum(options, 'signer') },
   'ethereum-keymanager': { ...prysm, start: (options) => startEthereum(options, 'keymanager') },

@@ -13,6 +13,8 @@ export interface SetUpOptions {
   readonly dir: string;
   /** The folder in which the package is installed. */
   readonly installation: string;
+  /** The chain also needs a node for cedar. */
+  readonly hasThirdNode: boolean;
   readonly operator: Operator;
   readonly log: (text: string) => void;
 }
@@ -89,7 +91,7 @@ export interface SetUp extends Witness {
   beforeHandOver?(amber: Machine): Promise<void>;
   /** Only where each node has keys of its own: makes the chain accept this one's. */
   registerKeys?(machine: Machine): Promise<void>;
-  /** Ends Baton's signing, and starts the holder's client with the key of the recovery copy. */
+  /** Ends the lease, and starts the holder's client with the key of the recovery copy. */
   goBack(holder: Machine, recovered: string): Promise<void>;
   /** The witness's control: starts a second client with the holder's plain key. */
   signTwice(holder: Machine, machines: readonly Machine[]): Promise<unknown>;

@@ -13,6 +13,8 @@ const notFitCode = 7;
 export interface TerminalScript {
   /** Otherwise the operator is an IAM user. */
   readonly usesIdentityCenter: boolean;
+  /** Otherwise the operator accepts the default. */
+  readonly custody?: 'gate';
   readonly vantages: readonly [string, string];
   /** How the operator names the validator to `baton eject`. */
   readonly query: string;
@@ -56,7 +58,7 @@ export class Terminal {
     for (const command of commands) await this.#counted.type(command);
   }
 
-  /** Hands over, switches over, and removes the plain key. */
+  /** Hands over, switches over or takes a member out, and removes the plain key. */
   async protect(): Promise<void> {
     const { operator, setUp, machines } = this.#parts;
     const [amber] = machines;
@@ -66,6 +68,7 @@ export class Terminal {
       'Second RPC endpoint': this.#script.vantages[1],
       'Names of the nodes': 'birch amber',
       'Who approves': 'one',
+      Custody: this.#script.custody ?? '',
     };
     assert.equal((await this.#findKeyFiles(amber)).length, 1, "the search misses amber's key");
     let output = '';

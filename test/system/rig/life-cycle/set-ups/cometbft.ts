@@ -25,9 +25,12 @@ const configFile = `${home}/config/config.toml`;
 const unitFile = `/etc/systemd/system/${names.unit}`;
 const keyFile = 'priv_validator_key.json';
 const commitMs = 3_000;
+/** The testnet's node that runs on each machine. */
+const nodeIndexes = { amber: active, birch: standby, cedar: standby + 1 };
 const hosts: Readonly<Record<number, string>> = {
-  [active]: nodeAddress.amber,
-  [standby]: nodeAddress.birch,
+  [nodeIndexes.amber]: nodeAddress.amber,
+  [nodeIndexes.birch]: nodeAddress.birch,
+  [nodeIndexes.cedar]: nodeAddress.cedar,
 };
 
 /** Only a node's own log tells that a vote on the chain is its own. */
@@ -84,14 +87,15 @@ const signTwice = async (net: Testnet): Promise<void> => {
   }, commitMs);
 };
 
-const toTerminalScript = (net: Testnet): TerminalScript => {
+const toTerminalScript = (net: Testnet, arrangement: Arrangement): TerminalScript => {
   const key = JSON.parse(net.key) as { priv_key: { value: string } };
   const { value } = key.priv_key;
   return {
     usesIdentityCenter: true,
+    ...(arrangement === 'active-active' && { custody: 'gate' }),
     vantages: [net.getRpcUrl(1), net.getRpcUrl(2)],
     query: net.address,
-    limits: { questions: 12, lines: 140 },
+    limits: { questions: 13, lines: 150 },
     secrets: [Buffer.from(value, 'base64').subarray(0, 32)],
     plainKey: net.key,
     keySearch: `'${value.slice(0, 40)}' /var /etc /root /home /tmp /opt`,
@@ -109,23 +113,8 @@ const handBack = async (operator: Operator, holder: Machine, key: string): Promi
   await holder.type(restore?.script ?? 'false');
 };
 
-/** The manual's way back by hand, which begins with the removal of the guards. */
-const leaveArbiter = async (operator: Operator, holder: Machine, key: string): Promise<void> => {
-  await operator.type('baton gate close hub-1');
-  await operator.type('baton retire hub-1');
-  await operator.type('baton export-state hub-1 --format cometbft > state.json');
-  await operator.type('baton node remove --all --validator hub-1');
-  holder.write(`${home}/config/${keyFile}`, key, 0o600);
-  holder.write(`${home}/data/priv_validator_state.json`, operator.read('state.json'));
-  holder.write(configFile, editToml(holder.read(configFile), [['', 'priv_validator_laddr', '""']]));
-  await holder.type(`chown -R gaia: ${home}
-    rm -f ${unitFile}.d/baton.conf ${unitFile}.d/baton-socket.conf
-    systemctl unmask ${names.unit}; mv ${unitFile}.uninstalled ${unitFile}
-    systemctl daemon-reload; systemctl enable --now ${names.unit}`);
-};
-
 export const startCometbft = async (
-  { dir, operator, installation }: SetUpOptions,
+  { dir, operator, installation, hasThirdNode }: SetUpOptions,
   arrangement: Arrangement,
 ): Promise<SetUp> => {
   const binary = await cometbftBinary(() => undefined);
@@ -134,7 +123,8 @@ export const startCometbft = async (
     socket: () => '',
     rpcHost: '127.0.0.1',
   };
-  const net = new Testnet({ dir: join(dir, 'chain'), binary, clock, places });
+  const standbys = hasThirdNode ? 2 : 1;
+  const net = new Testnet({ dir: join(dir, 'chain'), binary, clock, places, standbys });
   await net.prepare({ guarded: false, commitMs, gossipMs: 100 });
   net.startPeers();
   await net.waitHeight(2, 120_000);
@@ -148,21 +138,16 @@ export const startCometbft = async (
     'i-0b2c3d4e5f6071829': machineIds.birch,
     'eu-west-1': homeSite.region,
     'eu-north-1': homeSite.region,
-    ...(arrangement === 'active-active' && {
-      'holder: amber': 'custody: gate\n    holder: amber',
-      'onControlPlaneLoss: hold': 'onControlPlaneLoss: stop',
-    }),
   });
   const chain = { ...names, net, operator, home };
   return {
     ...names,
     ...createWitness(net),
-    ...(arrangement === 'standby' && { terminal: toTerminalScript(net) }),
+    ...(arrangement !== 'one-node' && { terminal: toTerminalScript(net, arrangement) }),
     binds: [
       [binary, names.program],
       ...(arrangement === 'standby' ? [[getFakeClient(installation), cosmovisor] as const] : []),
     ],
-    sealFlags: `--key-file ${keyFile}`,
     ownSteps: [
       ...(arrangement === 'standby' ? [upgradeUnderCosmovisor(chain)] : []),
       ...(arrangement === 'active-active' ? [] : listCometbftChanges(chain)),
@@ -172,10 +157,9 @@ export const startCometbft = async (
       if (arrangement === 'one-node') file.deleteIn(['validators', 0, 'nodes', 1]);
       operator.write('validators.yaml', String(file));
       operator.write('guards/hub-1.json', guide.file('guards/hub-1.json'));
-      if (arrangement === 'active-active') operator.write(keyFile, net.key);
     },
     installClient: async (machine) => {
-      const source = net.homes[machine.name === 'amber' ? active : standby]?.dir ?? '';
+      const source = net.homes[nodeIndexes[machine.name]]?.dir ?? '';
       cpSync(source, join(machine.root, home), { recursive: true });
       const config = editToml(machine.read(configFile), [
         ['', 'log_level', '"consensus:debug,*:error"'],
@@ -183,13 +167,12 @@ export const startCometbft = async (
       ]);
       machine.write(configFile, config);
       machine.write(unitFile, guide.file(unitFile));
-      if (machine.name === 'birch') await machine.type(`rm ${home}/config/${keyFile}`);
+      if (machine.name !== 'amber') await machine.type(`rm ${home}/config/${keyFile}`);
       await machine.type(`useradd --system --home-dir /var/lib/gaia gaia
         chown -R gaia: /var/lib/gaia
         systemctl enable --now ${names.unit}`);
     },
     signTwice: () => signTwice(net),
-    goBack: (holder, key) =>
-      (arrangement === 'active-active' ? leaveArbiter : handBack)(operator, holder, key),
+    goBack: (holder, key) => handBack(operator, holder, key),
   };
 };

@@ -1,5 +1,5 @@
 import type { fundedPeer } from '../../../clients/lightning.ts';
-import { nodeAddress } from '../../net.ts';
+import { nodeAddress, nodePair } from '../../net.ts';
 import type { Machine } from '../machine.ts';
 
 /** A duty is to accept a payment from the channel's other end, which punishes an old state. */
@@ -32,7 +32,7 @@ export const createWitness = (peer: Awaited<ReturnType<typeof fundedPeer>>) => {
   // Only an lnd that has opened the wallet and the channels answers this call.
   let overlaps = 0;
   setInterval(() => {
-    Promise.all(Object.values(nodeAddress).map((address) => callLnd(address, '/v1/channels'))).then(
+    Promise.all(nodePair.map((name) => callLnd(nodeAddress[name], '/v1/channels'))).then(
       () => (overlaps += 1),
       () => undefined,
     );

@@ -7,9 +7,9 @@ import { listen } from '../../../../../local/loopback.ts';
 import { Guide } from '../../../../support/guide.ts';
 import { LightningNet } from '../../../clients/lightning-net.ts';
 import { fundedPeer, makeWallet, password } from '../../../clients/lightning.ts';
-import { nodeAddress } from '../../net.ts';
+import { nodeAddress, nodePair } from '../../net.ts';
 import { eventually } from '../eventually.ts';
-import { machineIds, type Machine } from '../machine.ts';
+import { type Machine } from '../machine.ts';
 import type { SetUp, SetUpOptions } from '../set-up.ts';
 import { findOther, startTwin } from '../twin.ts';
 import { callLnd, createWitness } from './lightning-witness.ts';
@@ -48,7 +48,7 @@ const startProxy = (readHeight: () => number): Promise<string> =>
       const reply =
         url === '/rest/chaininfo.json'
           ? Promise.resolve({ blocks: readHeight() })
-          : Promise.any(Object.values(nodeAddress).map((address) => callLnd(address, url)));
+          : Promise.any(nodePair.map((name) => callLnd(nodeAddress[name], url)));
       reply.then(
         (body) => response.end(JSON.stringify(body)),
         () => response.writeHead(502).end(),
@@ -120,7 +120,7 @@ export const startLightning = async ({ installation, operator }: SetUpOptions): 
     isDaemon: true,
     writeFiles: () => {
       operator.write('validators.yaml', guide.block('Lightning', 'yaml'));
-      for (const name of Object.keys(machineIds)) {
+      for (const name of nodePair) {
         operator.write(`guards/${name}/ln-1.json`, guide.block('Lightning', 'json'));
       }
     },
