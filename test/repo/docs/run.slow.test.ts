@@ -65,7 +65,7 @@ const placeholders: Readonly<Record<string, string>> = {
   '…': statement,
 };
 
-const guideValidators = ['osmo-1', 'pool-1', 'sol-1'];
+const guideValidators = ['hub-2', 'osmo-1', 'pool-1', 'sol-1'];
 
 const files: Readonly<Record<string, () => string>> = {
   'answers.json': () =>
