@@ -32,7 +32,8 @@ import { swarmOptions } from './faults/swarm.ts';
  *
  *     npm run sim -- --driver NAME [--seed N] [--seeds N] [--from N] [--event E] [--setup S]
  *
- * The same, with an operator who brings old configurations and key files back:
+ * The same, with an operator who brings old configurations and key files back. NAME may also be
+ * `cometbft-active-active` or `ethereum-active-active`, and `all` includes both:
  *
  *     npm run sim -- --driver NAME --old-files [--seed N] [--seeds N] [--from N]
  *

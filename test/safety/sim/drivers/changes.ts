@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import { listLines, type ResultText } from '../../../../cli/io/output.ts';
 import { apply } from '../../../../cli/operations/apply/apply.ts';
 import type { Context } from '../../../../cli/operations/context.ts';
 import { renewTerm } from '../../../../cli/operations/move/renew.ts';
@@ -23,6 +24,9 @@ const attest = 'These keys are fresh deposits, and no other client has them.';
 const retryMs = 20_000;
 
 class Interruption extends Error {}
+
+const hasText = (result: unknown): result is ResultText =>
+  typeof result === 'object' && result !== null && 'lines' in result;
 
 export class ChangingOperator {
   readonly environment: SimEnvironment;
@@ -46,12 +50,16 @@ export class ChangingOperator {
     return (this.deployment.file.validators[0]['chain'] as { publicKeys: string[] }).publicKeys;
   }
 
+  get listedNodes(): { name: string }[] {
+    return this.deployment.file.validators[0].nodes;
+  }
+
   async protect(): Promise<void> {
     const { environment } = this;
     await environment.watch();
     await environment.handOver();
     if (this.deployment.hasLease) assert(await settle(this.deployment));
-    else for (const node of environment.nodes) await environment.setMember('add', node);
+    else for (const { name } of this.listedNodes) await environment.setMember('add', name);
   }
 
   protected edit(section: string, fields: object): string {
@@ -60,8 +68,20 @@ export class ChangingOperator {
     entry[section] = { ...(entry[section] as object), ...fields };
     this.#changes += 1;
     world.log(`EVENT the operator edits ${section}: ${JSON.stringify(fields).slice(-80)}`);
-    return this.environment.write('validators.yaml', JSON.stringify(file));
+    return this.commit();
   }
+
+  protected writeFile(): string {
+    return this.environment.write('validators.yaml', JSON.stringify(this.deployment.file));
+  }
+
+  /** Saves a new version of validators.yaml. */
+  protected commit(): string {
+    return this.writeFile();
+  }
+
+  /** Gets everything that a command prints. */
+  protected onPrinted(_text: string): void {}
 
   upgradeGuards(): void {
     for (const machine of this.deployment.machines.filter(({ hasOldGuard }) => hasOldGuard)) {
@@ -75,13 +95,16 @@ export class ChangingOperator {
     const { world } = this.deployment;
     const read = (text: string): void => {
       world.log(`> ${text.slice(0, 300)}`);
+      this.onPrinted(text);
       if (!text.includes('baton upgrade')) return;
       this.deployment.after(world.random.between(0, 30_000), () => this.upgradeGuards());
     };
     const run = async (context: Context): Promise<T> => {
       world.scheduler.fileUsers += 1;
       try {
-        return await command({ ...context, output: { ...context.output, progress: read } });
+        const result = await command({ ...context, output: { ...context.output, progress: read } });
+        if (hasText(result)) this.onPrinted(listLines(result).join('\n'));
+        return result;
       } catch (error) {
         read(`${String(error)} ${error instanceof BatonError ? error.fix : ''}`);
         throw error;
@@ -94,8 +117,15 @@ export class ChangingOperator {
 
   /** Repeats a command that fails. */
   #type<T>(command: (context: Context) => Promise<T>): Promise<T> {
-    return this.environment.eventually(() => this.#typeOnce(command), retryMs);
+    const attempt = (): Promise<T> =>
+      this.#typeOnce(command).catch(async (error: unknown) => {
+        if (error instanceof BatonError) await this.beforeRetry(error);
+        throw error;
+      });
+    return this.environment.eventually(attempt, retryMs);
   }
+
+  protected async beforeRetry(_refusal: BatonError): Promise<void> {}
 
   /** @returns a refusal or an interruption as its error. */
   tryOnce<T>(command: (context: Context) => Promise<T>): Promise<T | Error> {
@@ -131,10 +161,12 @@ export class ChangingOperator {
     return this.edit('chain', { publicKeys: isAdded ? [...others, publicKey] : others });
   }
 
-  protected async sealAdded(secret: string, file: string): Promise<void> {
+  protected async sealAdded(secret: string, file: string, history?: string): Promise<void> {
     const keyFile = this.environment.write('added-key', secret);
+    const state = history && this.environment.write('history.json', history);
+    const options = { add: true, file, ...(state && { state }) };
     // A recovery copy would need the real event loop.
-    await this.#type((context) => seal(context, validator, keyFile, { add: true, file }));
+    await this.#type((context) => seal(context, validator, keyFile, options));
   }
 
   /** Adds this spare key, or removes it if the validator has it. */
@@ -158,8 +190,8 @@ export class ChangingOperator {
 
   /** Another policy for outages and another lease, and then what `baton node add` does. */
   async changeTiming(restartMs = 10_000): Promise<void> {
-    const { world, machines } = this.deployment;
-    const onControlPlaneLoss = world.random.pick(['hold', 'stop']);
+    const { world, machines, hasLease } = this.deployment;
+    const onControlPlaneLoss = hasLease ? world.random.pick(['hold', 'stop']) : 'stop';
     this.edit('policy', { onControlPlaneLoss });
     this.edit('timing', { leaseMs: world.random.pick([15_000, 20_000, 30_000]) });
     await this.apply();
@@ -169,6 +201,7 @@ export class ChangingOperator {
       machine.restartGuard();
       await advance(world, restartMs);
     }
+    if (!hasLease) return;
     const options = { reason: 'New timing.', wait: false };
     await this.environment.type(robin, (context) => renewTerm(context, validator, options));
   }

@@ -9,6 +9,7 @@ import {
   type Quarantine,
   type QuarantineNotes,
 } from '../../../../core/failover/fencing/quarantine.ts';
+import { hasSigningKey, type Member } from '../../../../core/guard/member.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
 import { withCedar, yaml } from '../../../support/core.ts';
@@ -29,7 +30,7 @@ import type { Plan } from './plan.ts';
 /** One validator of a fake chain on two machines, or on three if it is active-active. */
 
 export interface Problem {
-  readonly code: 'NobodySigns' | 'HolderFault' | 'NoStandby' | 'AwaitsReadmit';
+  readonly code: 'NobodySigns' | 'HolderFault' | 'MemberFault' | 'NoStandby' | 'AwaitsReadmit';
   readonly detail: string;
 }
 
@@ -180,7 +181,7 @@ export class Deployment {
           }) as Promise<Response>,
     );
     // Duty health has its own simulation, in test/system/watch/.
-    if (caller.actor !== 'person') delete probes.openVantage;
+    if (caller.actor !== 'person' && !this.plan.hasDutyHealth) delete probes.openVantage;
     return probes;
   }
 
@@ -195,6 +196,14 @@ export class Deployment {
   get standby(): ClientMachine | undefined {
     const { holder } = this;
     return this.machines.find((machine) => machine !== holder);
+  }
+
+  /** The machines whose membership gives them the key, whatever the configuration lists. */
+  get members(): ClientMachine[] {
+    const { id } = this.world.config;
+    return this.machines.filter((machine) =>
+      hasSigningKey(this.#read<Member>(itemKeys.member(id, machine.id))),
+    );
   }
 
   boot(): void {
@@ -341,8 +350,16 @@ export class Deployment {
     return item && (unmarshall(item) as T);
   }
 
-  /** Null if the validator signs, has a standby, and no guard reports a fault. */
+  #findMemberProblem(): Problem | null {
+    const alive = this.members.filter(({ destroyed }) => !destroyed);
+    const [fault] = alive.flatMap((machine) => this.#findNodeFault(machine) ?? []);
+    if (!this.#isSigning) return { code: 'NobodySigns', detail: fault ?? 'no fault is reported' };
+    return fault === undefined ? null : { code: 'MemberFault', detail: fault };
+  }
+
+  /** Null if the validator signs, has a standby if it needs one, and no guard reports a fault. */
   findProblem(): Problem | null {
+    if (this.world.config.custody === 'gate') return this.#findMemberProblem();
     const { holder, standby } = this;
     const fault = standby ? this.#findNodeFault(holder) : null;
     if (!this.#isSigning) return { code: 'NobodySigns', detail: fault ?? 'no fault is reported' };

@@ -24,7 +24,7 @@ export type Exemption = keyof typeof rules;
 
 export const findExemption = (deployment: Deployment): Exemption | null => {
   const problem = deployment.findProblem();
-  if (problem === null) return null;
+  if (problem === null || deployment.world.config.custody === 'gate') return null;
   const names = Object.keys(rules) as Exemption[];
   return names.find((name) => rules[name](deployment, problem)) ?? null;
 };

@@ -71,7 +71,7 @@ const controlGuard = async (machine: ClientMachine, verb: string | undefined): P
 /** `install.sh --hand-over`, on a node whose unit already has Baton's drop-in. */
 export const repeatHandOver = (
   machine: ClientMachine,
-  table: Pick<NodeMachine, 'readLease' | 'readReport'>,
+  table: Pick<NodeMachine, 'readLease' | 'readLane' | 'readReport' | 'readIdentity'>,
 ): Promise<void> => {
   const proc = machine.program('installer');
   const host = openHost(machine, proc.clock);
@@ -84,6 +84,7 @@ export const repeatHandOver = (
     findUid: async () => clientUser.uid,
     unitFolder: join(host.config.paths.stateDir, 'units'),
     readDropIn: () => '',
+    reserveLane: () => assert.fail('only the hand-back reserves a lane'),
     findKmsFailure: () => assert.fail('a repeated hand-over must not depend on KMS'),
     property: async (unit, name) => {
       if (unit !== guardUnit) return host.property(unit, name);

@@ -5,6 +5,7 @@ import { lightning } from './clients/lightning.ts';
 import { near } from './clients/near.ts';
 import { polkadot } from './clients/polkadot.ts';
 import { solana } from './clients/solana.ts';
+import type { DriverModel } from './network.ts';
 
 /** Every driver and mode. */
 export const models = {
@@ -31,10 +32,16 @@ export type DriverName = keyof typeof models;
 export const driverNames = Object.keys(models) as DriverName[];
 
 /** @param text `all`, or names separated by commas. */
-export const selectDrivers = (text: string): DriverName[] =>
-  text === 'all'
-    ? driverNames
-    : text.split(',').map((name) => {
-        if (Object.hasOwn(models, name)) return name as DriverName;
-        throw new RangeError(`--driver ${name}: expected all, or ${driverNames.join(', ')}.`);
-      });
+export const selectModels = <Name extends string>(
+  text: string,
+  known: Readonly<Record<Name, DriverModel>>,
+): Name[] => {
+  const names = Object.keys(known) as Name[];
+  if (text === 'all') return names;
+  return text.split(',').map((name) => {
+    if (Object.hasOwn(known, name)) return name as Name;
+    throw new RangeError(`--driver ${name}: expected all, or ${names.join(', ')}.`);
+  });
+};
+
+export const selectDrivers = (text: string): DriverName[] => selectModels(text, models);

@@ -59,6 +59,12 @@ export interface Customers {
   readonly keys: readonly { readonly secret: string; readonly publicKey: string }[];
   /** Another provider signs with it from now on, above the last epoch of its history. */
   signElsewhere(publicKey: string, lastEpoch: number): void;
+  /**
+   * That provider stops.
+   * @param aheadEpochs its clock has jumped, so it has signed a vote that the chain does not show.
+   * @returns its slashing protection export.
+   */
+  stopElsewhere(publicKey: string, aheadEpochs?: number): string;
 }
 
 export interface Network extends Enrolment {
@@ -76,6 +82,8 @@ export interface Network extends Enrolment {
   planRestart?(node: string): void;
   /** Signatures that this chain would punish. */
   countConflicts(): number;
+  /** CometBFT and Ethereum: the past duties that the chain lacks, except those of customers' keys. */
+  countMissed?(): number;
   /** Ethereum: every vote so far. */
   readonly votes?: readonly {
     readonly key: string;

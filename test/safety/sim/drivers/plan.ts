@@ -45,6 +45,8 @@ export interface Plan {
   readonly arrangement?: Arrangement;
   /** Old files come back, so the guards and the units inspect those of their clients. */
   readonly hasOldFiles?: boolean;
+  /** Watch also counts each duty on the chain. */
+  readonly hasDutyHealth?: boolean;
   /** How long a request for approval stays open. */
   readonly approvalMs?: number;
   readonly switches?: Partial<Switches>;

@@ -8,8 +8,8 @@ import {
 } from '../results.ts';
 import { listEvents } from './events.ts';
 import { faults } from './faults.ts';
-import { models, selectDrivers, type DriverName } from './models.ts';
-import { bringOldFilesBack, planOldFiles } from './old-files/rule.ts';
+import { driverNames, memberModels, models, selectModels } from './models.ts';
+import { bringOldFilesBack, planOldFiles, planOldFilesOfMembers } from './old-files/rule.ts';
 import { drawPlan, listSetups, planEvent, type Plan } from './plan.ts';
 import { simulateDriver, toVerdict } from './simulate.ts';
 import { listKeyEvents } from './key-events.ts';
@@ -26,12 +26,18 @@ export interface DriverRunOptions {
   readonly printLog: ((lines: readonly string[]) => void) | undefined;
 }
 
-const createPlan = (name: DriverName, seed: number, options: DriverRunOptions): Plan => {
-  const model = models[name];
+const allModels = { ...models, ...memberModels };
+type ModelName = keyof typeof allModels;
+
+const createPlan = (name: ModelName, seed: number, options: DriverRunOptions): Plan => {
+  const model = allModels[name];
+  const hasMembers = name in memberModels;
   if (options.hasOldFiles) {
-    if ((options.event ?? options.setup) === undefined) return planOldFiles(model, seed);
+    const plan = hasMembers ? planOldFilesOfMembers : planOldFiles;
+    if ((options.event ?? options.setup) === undefined) return plan(model, seed);
     throw new RangeError('--old-files draws its own events and set-up: omit --event and --setup.');
   }
+  if (hasMembers) throw new RangeError(`--driver ${name} needs an operator: add --old-files.`);
   const events = [...listEvents(model), ...listKeyEvents(model), ...faults];
   const setups = [...listSetups(model), 'plain' as const];
   const event = events.find(({ id }) => id === options.event);
@@ -57,7 +63,7 @@ const count = (counts: Counts, names: Iterable<string>): void => {
 
 /** Adds each run to `results`, and resolves with the driver's statistics. */
 const runSeeds = async (
-  driver: DriverName,
+  driver: ModelName,
   options: DriverRunOptions,
   results: Results,
 ): Promise<object> => {
@@ -93,12 +99,13 @@ const runSeeds = async (
 
 /** Resolves with the exit code. */
 export const runDrivers = async (options: DriverRunOptions): Promise<number> => {
-  let names: DriverName[];
+  let names: ModelName[];
   try {
     if (![options.from, options.seeds].every((value) => Number.isSafeInteger(value) && value > 0)) {
       throw new RangeError('--seed, --seeds and --from: give whole numbers above 0.');
     }
-    names = selectDrivers(options.driver);
+    const isLeaseOnly = options.driver === 'all' && !options.hasOldFiles;
+    names = isLeaseOnly ? driverNames : selectModels(options.driver, allModels);
     for (const name of names) createPlan(name, options.from, options);
   } catch (error) {
     console.error((error as Error).message);

@@ -26,12 +26,19 @@ export interface Finding {
     | 'NotPaged'
     | 'NotMoved'
     | 'KeyLost'
+    | 'MemberUnlisted'
     | 'WrongChain'
+    | 'WrongAdvice'
     | 'DeadEnd';
   readonly detail: string;
 }
 
-const unsafeCodes: readonly Finding['code'][] = ['SignedTwice', 'Unsafe', 'KeyLost'];
+const unsafeCodes: readonly Finding['code'][] = [
+  'SignedTwice',
+  'Unsafe',
+  'KeyLost',
+  'MemberUnlisted',
+];
 
 export const isUnsafe = ({ code }: Finding): boolean => unsafeCodes.includes(code);
 

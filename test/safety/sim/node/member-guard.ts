@@ -13,6 +13,7 @@ import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config/config.ts';
 import { MemberGuard, type MemberGuardOptions } from '../../../../guard/member/member-guard.ts';
 import { MemberTable } from '../../../../guard/member/member-table.ts';
+import { recordMembership } from '../../../../guard/state/member-file.ts';
 
 /** The real guard of an active-active member, assembled as in guard/create-guard.ts. */
 
@@ -50,7 +51,7 @@ export const createMemberGuard = (
   { config, clock, table }: MemberParts,
   options: Pick<MemberGuardOptions, 'reporter' | 'follower' | 'log' | 'openKey' | 'onReady'> & {
     readonly memberTable: MemberTable;
-    /** A real folder: the driver keeps the arbiter's write count there. */
+    /** A real folder, for the arbiter's write count and the record of a membership. */
     readonly folder: string;
     readonly createDriver: CreateMemberDriver | undefined;
     /** How the driver reaches its machine and its client. */
@@ -65,6 +66,10 @@ export const createMemberGuard = (
     config,
     clock,
     readMember: (signal) => memberTable.read(signal),
+    openKey: (member, signal) => {
+      recordMembership(folder);
+      return ports.openKey(member, signal);
+    },
     driver: (maySign) =>
       createDriver({
         ...node,

@@ -198,6 +198,11 @@ class Hub implements Network {
     }
   }
 
+  countMissed(): number {
+    const committed = [...this.#committed].filter((height) => height <= this.#head);
+    return this.#head - firstHeight - committed.length;
+  }
+
   countConflicts(): number {
     return countRepeats(this.#signed.filter((height) => !this.#isAgreed(height)));
   }

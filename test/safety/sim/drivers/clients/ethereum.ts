@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EthereumNode } from '../../../../../chains/ethereum/config.ts';
 import { loadBls } from '../../../../../chains/ethereum/keys/bls.ts';
+import { writeInterchange } from '../../../../../chains/ethereum/keys/interchange.ts';
 import { hashKeySet } from '../../../../../chains/ethereum/keys/key-set.ts';
 import { systemClock } from '../../../../../adapters/os/clock.ts';
 import { buildReply, makeBeaconState } from '../../../../support/chains/beacon.ts';
@@ -130,6 +131,7 @@ export class BeaconChain implements Network {
   readonly customers: Customers = {
     keys: secrets.slice(-customerKeys.all).map(toKeyPair),
     signElsewhere: (publicKey, lastEpoch) => this.#elsewhere.set(publicKey, lastEpoch),
+    stopElsewhere: (publicKey, aheadEpochs = 0) => this.#stopElsewhere(publicKey, aheadEpochs),
   };
   /** The last epoch that the other provider knows each of its keys to have signed. */
   readonly #elsewhere = new Map<string, number>();
@@ -176,6 +178,18 @@ export class BeaconChain implements Network {
       commandLine: files.commandLine,
       guardChain: { ...this.chain, beacon: beaconUrl, ...attester.guardChain },
     };
+  }
+
+  #stopElsewhere(key: string, aheadEpochs: number): string {
+    const source = this.#state.justified ?? 0;
+    const target = Math.max(this.#elsewhere.get(key) ?? 0, source + 1) + aheadEpochs;
+    this.#elsewhere.delete(key);
+    if (aheadEpochs > 0) {
+      const slot = target * slotsPerEpoch + publicKeys.indexOf(key);
+      this.votes.push({ key, source, target, fill: 'ee', slot, isElsewhere: true });
+    }
+    const history = { block: null, vote: { source, target, signingRoot: null } };
+    return writeInterchange(new Map([[key, history]]), chainRoot);
   }
 
   get slot(): number {
@@ -240,6 +254,13 @@ export class BeaconChain implements Network {
     if (url === '/eth/v1/node/health') return { status: 200, text: '' };
     const reply = buildReply(this.#state, new URL(url, beaconUrl), body);
     return reply === null ? { status: 404, text: '' } : json(reply);
+  }
+
+  countMissed(): number {
+    const isOwn = (slot: number): boolean =>
+      slot % slotsPerEpoch < secrets.length - customerKeys.all;
+    const slots = Array.from({ length: this.slot }, (_, slot) => slot);
+    return slots.filter((slot) => isOwn(slot) && !this.#state.voted.has(slot)).length;
   }
 
   countConflicts(): number {

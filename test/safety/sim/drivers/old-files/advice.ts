@@ -27,9 +27,11 @@ const adviseNode = async (
   };
   correctSettings(advice);
   if (advice.includes('--hand-over')) {
-    const result = await operator.tryOnce(({ lease, records }) =>
+    const result = await operator.tryOnce(({ lease, arbiter, records }) =>
       repeatHandOver(machine, {
         readLease: () => lease.read(validator),
+        readLane: (lane) => arbiter.read(validator, undefined, lane),
+        readIdentity: () => records.readIdentity({ validator, node: machine.options.node.id }),
         readReport: () => records.readReport(validator, machine.options.node.id),
       }),
     );
@@ -46,6 +48,17 @@ const adviseNode = async (
   }
 };
 
+/** Each machine gets what the texts that name it advise. */
+export const adviseNodes = async (
+  operator: CarelessOperator,
+  texts: readonly string[],
+): Promise<void> => {
+  for (const machine of operator.deployment.machines.filter(({ up }) => up)) {
+    const advice = texts.filter((text) => text.includes(machine.name)).join('\n');
+    await adviseNode(operator, machine, advice);
+  }
+};
+
 /** The advice of its failed rows about key files. Most other rows need a real stack. */
 const readDoctor = async (operator: CarelessOperator): Promise<string[]> => {
   const { config } = operator.deployment.world.validators[0];
@@ -57,7 +70,7 @@ const readDoctor = async (operator: CarelessOperator): Promise<string[]> => {
 };
 
 export const followAdvice = async (operator: CarelessOperator): Promise<void> => {
-  const { world, machines } = operator.deployment;
+  const { world } = operator.deployment;
   const result = await operator.tryOnce((context) => status(context, validator));
   if (result instanceof Error) return;
   const screen = listLines(result).join('\n');
@@ -65,10 +78,7 @@ export const followAdvice = async (operator: CarelessOperator): Promise<void> =>
   const remarks = 'validators' in result.json ? (result.json.validators[0]?.remarks ?? []) : [];
   const texts = remarks.map(({ text, command }) => `${text} ${command ?? ''}`);
   if (screen.includes('baton doctor')) texts.push(...(await readDoctor(operator)));
-  for (const machine of machines.filter(({ up }) => up)) {
-    const advice = texts.filter((text) => text.includes(machine.name)).join('\n');
-    await adviseNode(operator, machine, advice);
-  }
+  await adviseNodes(operator, texts);
   if (screen.includes(`baton failover ${validator}`)) {
     const options = { kind: 'failover', reason: 'Baton advised it.', wait: false } as const;
     await operator.tryOnce((context) => failover(context, validator, options));

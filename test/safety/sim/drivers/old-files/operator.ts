@@ -8,16 +8,28 @@ import { shortKeyLength } from '../../../../../core/format.ts';
 import { eip3076 } from '../../../../../core/safety/watermark.ts';
 import { requireConfig } from '../../../../../functions/queries/validator.ts';
 import { validator } from '../../enrolment.ts';
+import { advance } from '../../unattended.ts';
 import type { ClientMachine } from '../client-machine.ts';
 import { ChangingOperator } from '../changes.ts';
+import type { Deployment } from '../deployment.ts';
+import { listEvents, type ClientEvent } from '../events.ts';
+import { awsFaults } from '../faults.ts';
 import type { Finding } from '../simulate.ts';
+import { followAdvice } from './advice.ts';
 
 /** An operator who reads no plan and always adds `--yes`, but states only what is true. */
 
 type Command = (context: Context, options: { yes: true; attest?: string }) => Promise<unknown>;
 
+export interface Action {
+  readonly weight: number;
+  readonly act: () => Promise<unknown>;
+}
+
 /** A key that is silent for some epochs looks as if nobody had it. */
 const ownerWaitsMs = [60_000, 3_600_000, 7_200_000];
+/** docs/operations/keys.md: stop the other client two epochs ahead. */
+const silentEpochs = 2;
 /** A pipeline passes it with every command. It is true, and says nothing about older keys. */
 const standingStatement = 'We seal a key only after its old client has been wiped.';
 
@@ -31,17 +43,48 @@ export class CarelessOperator extends ChangingOperator {
   readonly restarted = new Set<ClientMachine>();
   readonly findings: Finding[] = [];
   /** Every version of validators.yaml. The last one is what the company wants. */
-  readonly #versions = [structuredClone(this.deployment.file)];
+  readonly #versions: Deployment['file'][] = [];
   /** No key is sealed twice, because that would hide its loss. */
   readonly #sealed = new Set(listKeys(this.deployment.network.chain));
   /** Their owners have been told that they may start them. */
   readonly #gone = new Set<string>();
   readonly #waitingOwners = new Set<() => void>();
 
-  protected override edit(section: string, fields: object): string {
-    const file = super.edit(section, fields);
+  override protect(): Promise<void> {
+    this.commit();
+    return super.protect();
+  }
+
+  protected override commit(): string {
     this.#versions.push(structuredClone(this.deployment.file));
-    return file;
+    return super.commit();
+  }
+
+  /** What only this custody lets an operator do. */
+  listActions(): Action[] {
+    return [{ weight: 1, act: async () => this.deployment.requestMove() }];
+  }
+
+  /** What may happen to a machine meanwhile. */
+  listEvents(): ClientEvent[] {
+    return [...listEvents(this.deployment.model), ...awsFaults];
+  }
+
+  strike(event: ClientEvent, machine: ClientMachine): void {
+    this.deployment.world.log(`EVENT ${event.id} on ${machine.name}.`);
+    if (machine.up) event.begin(machine, this.deployment);
+  }
+
+  /** Applies the current file, and does what `baton status` says. */
+  async followAdvice(): Promise<void> {
+    if (!(await this.isApplied())) await this.applyCurrent();
+    await followAdvice(this);
+  }
+
+  /** Null if every node that should be ready is. */
+  async findProblem(): Promise<string | null> {
+    const problem = this.deployment.findProblem();
+    return problem && `${problem.code}: ${problem.detail}`;
   }
 
   /** @returns the error with which Baton has refused, if any. */
@@ -61,7 +104,7 @@ export class CarelessOperator extends ChangingOperator {
     return attempt({ attest: `No client outside Baton has these keys: ${names.join(' ')}` });
   }
 
-  async #applyVersion(index: number): Promise<BatonError | undefined> {
+  async applyVersion(index: number): Promise<BatonError | undefined> {
     const version = this.#versions[index];
     this.deployment.world.log(`EVENT apply of version ${index + 1} of ${this.#versions.length}.`);
     const file = this.environment.write('checkout.yaml', JSON.stringify(version));
@@ -70,24 +113,24 @@ export class CarelessOperator extends ChangingOperator {
   }
 
   async applyCurrent(): Promise<void> {
-    const error = await this.#applyVersion(this.#versions.length - 1);
+    const error = await this.applyVersion(this.#versions.length - 1);
     if (error?.code === 'KeyInvalid')
       this.findings.push({ code: 'KeyLost', detail: error.message });
   }
 
   async applyEarlier(): Promise<void> {
-    await this.#applyVersion(this.deployment.world.random.int(this.#versions.length - 1 || 1));
+    await this.applyVersion(this.deployment.world.random.int(this.#versions.length - 1 || 1));
   }
 
-  async undo(): Promise<void> {
+  async undo(): Promise<BatonError | undefined> {
     this.deployment.world.log('EVENT undo.');
     const earlier = await this.tryOnce(async (context) => {
       const { hash } = await requireConfig(context, validator);
       return context.records.past.readPrevious(validator, hash);
     });
-    if (earlier instanceof Error) return;
+    if (earlier instanceof Error) return undefined;
     const keys = listKeys(earlier?.chain);
-    await this.#run((context, options) => undo(context, validator, options), keys);
+    return this.#run((context, options) => undo(context, validator, options), keys);
   }
 
   /** Commits a routine change, and applies it. */
@@ -96,24 +139,45 @@ export class CarelessOperator extends ChangingOperator {
     const { random } = world;
     const customers = network.customers?.keys.filter(({ publicKey }) => !this.#gone.has(publicKey));
     if (network.setChainId && random.chance(0.5)) return this.changeChainId();
-    if (customers?.length && random.chance(0.85)) await this.#toggle(random.pick(customers));
+    if (customers?.length && random.chance(0.85)) await this.toggleCustomer(random.pick(customers));
     else this.edit('policy', { maxLag: 200 + this.#versions.length });
     await this.applyCurrent();
   }
 
-  async #toggle({ secret, publicKey }: { secret: string; publicKey: string }): Promise<void> {
+  async toggleCustomer({
+    secret,
+    publicKey,
+  }: {
+    secret: string;
+    publicKey: string;
+  }): Promise<void> {
     const file = this.editKeys(publicKey);
     if (this.#sealed.has(publicKey)) return;
     await this.sealAdded(secret, file);
     this.#sealed.add(publicKey);
   }
 
-  /** Whether Baton says that the holder follows the current file. */
+  /** Its owner stops a key that has left, and it is sealed again with the history from there. */
+  async takeKeyBack(publicKey: string, history: string | undefined): Promise<void> {
+    const { world, model, network } = this.deployment;
+    const { secret } = network.customers?.keys.find((key) => key.publicKey === publicKey) ?? {};
+    world.log(`EVENT ${shorten(publicKey)} comes back from its owner.`);
+    await advance(world, silentEpochs * (model.keyDutyMs ?? 0));
+    this.#gone.delete(publicKey);
+    await this.sealAdded(secret ?? '', this.editKeys(publicKey), history);
+    await this.applyCurrent();
+  }
+
+  get goneKeys(): string[] {
+    return [...this.#gone];
+  }
+
+  /** Whether Baton says that the signers follow the current file. */
   async isApplied(): Promise<boolean> {
-    const file = this.environment.write('validators.yaml', JSON.stringify(this.deployment.file));
+    const file = this.writeFile();
     const result = await this.tryOnce(
       async (context) =>
-        (await context.lease.read(validator))?.phase === 'HELD' &&
+        (!this.deployment.hasLease || (await context.lease.read(validator))?.phase === 'HELD') &&
         (await plan(context, file, {})).json.counts.change === 0,
     );
     return result === true;

@@ -4,17 +4,16 @@ import { advance } from '../../unattended.ts';
 import type { ClientMachine } from '../client-machine.ts';
 import type { Deployment } from '../deployment.ts';
 import { listEvents } from '../events.ts';
-import { awsFaults } from '../faults.ts';
 import type { DriverModel } from '../network.ts';
 import { drawPlan, type Plan } from '../plan.ts';
 import { isUnsafe, listViolations, type Finding } from '../simulate.ts';
-import { followAdvice } from './advice.ts';
+import { MemberOperator } from './members.ts';
 import { CarelessOperator } from './operator.ts';
 
 /**
  * At any moment, the operator may apply any earlier validators.yaml, run `undo`, or put a node's
  * files from before the hand-over back. No duty may be signed twice, no current key may be lost, and
- * Baton's advice must lead back to one signer.
+ * Baton's advice must lead back to a validator that signs.
  */
 
 const stepCount = 8;
@@ -36,6 +35,12 @@ export const planOldFiles = (model: DriverModel, seed: number): Plan => {
     hasOldFiles: true,
   };
 };
+
+export const planOldFilesOfMembers = (model: DriverModel, seed: number): Plan => ({
+  ...planOldFiles(model, seed),
+  arrangement: 'active-active',
+  policy: 'stop',
+});
 
 /** An operator, systemd, a boot or a wrapper starts the client with the files that it has now. */
 const restartLater = (machine: ClientMachine, deployment: Deployment): void => {
@@ -71,12 +76,9 @@ const runOldPlaybook = (deployment: Deployment): void => {
   }
 };
 
-const causeEvent = (deployment: Deployment): void => {
-  const { world, model, machines } = deployment;
-  const event = world.random.pick([...listEvents(model), ...awsFaults]);
-  const machine = world.random.pick(machines);
-  world.log(`EVENT ${event.id} on ${machine.name}.`);
-  if (machine.up) event.begin(machine, deployment);
+const causeEvent = (operator: CarelessOperator): void => {
+  const { world, machines } = operator.deployment;
+  operator.strike(world.random.pick(operator.listEvents()), world.random.pick(machines));
 };
 
 /** The chain runs under the id of the current file, so an earlier one would stop the validator. */
@@ -88,7 +90,7 @@ const checkChainId = ({ deployment: { file, world }, findings }: CarelessOperato
   findings.push({ code: 'WrongChain', detail });
 };
 
-const listFindings = ({ deployment, findings }: CarelessOperator): Finding[] => [
+export const listFindings = ({ deployment, findings }: CarelessOperator): Finding[] => [
   ...listViolations(deployment),
   ...findings,
 ];
@@ -111,21 +113,22 @@ const moveCustomers = async (operator: CarelessOperator): Promise<void> => {
 
 const takeStep = async (operator: CarelessOperator, step: number): Promise<void> => {
   const { deployment } = operator;
-  const { world, model, network, holder } = deployment;
+  const { world, model, network, machines } = deployment;
   const { random } = world;
   const pauseMs = random.between(0, random.pick([10_000, 90_000, model.keyDutyMs ?? 90_000]));
   deployment.approvers[0] = random.chance(denialChance) ? 'denier' : 'honest';
   if (random.chance(0.25)) {
-    deployment.after(random.between(0, pauseMs), () => causeEvent(deployment));
+    deployment.after(random.between(0, pauseMs), () => causeEvent(operator));
   }
   // While a node has its own key no term begins, so a set's keys come and go first.
-  const mayRunPlaybook = holder.process.client.files && (!network.customers || step >= keySteps);
+  const hasFiles = machines.every(({ process }) => process.client.files);
+  const mayRunPlaybook = hasFiles && (!network.customers || step >= keySteps);
   const { act } = random.weighted([
     { weight: 3, act: () => operator.change() },
     { weight: 3, act: () => operator.applyEarlier() },
     { weight: 2, act: () => operator.undo() },
     { weight: 1, act: () => operator.applyCurrent() },
-    { weight: 1, act: async () => deployment.requestMove() },
+    ...operator.listActions(),
     {
       weight: mayRunPlaybook ? 6 : 0,
       act: async () => runOldPlaybook(deployment),
@@ -136,13 +139,13 @@ const takeStep = async (operator: CarelessOperator, step: number): Promise<void>
   if (network.customers) await moveCustomers(operator);
 };
 
-/** Null if exactly the current keys have signed through the holder, and the standby is ready. */
+/** Null if exactly the current keys have signed through Baton, and the nodes are ready. */
 const findProblem = async (operator: CarelessOperator): Promise<string | null> => {
   const { deployment } = operator;
   const { network, world, model } = deployment;
   if (!(await operator.isApplied())) return 'the current file is not in effect';
-  const problem = deployment.findProblem();
-  if (problem) return `${problem.code}: ${problem.detail}`;
+  const problem = await operator.findProblem();
+  if (problem !== null) return problem;
   if (!network.votes) return null;
   const before = network.votes.length;
   await advance(world, model.keyDutyMs ?? 0);
@@ -152,13 +155,13 @@ const findProblem = async (operator: CarelessOperator): Promise<string | null> =
   return `the ${voters.size} keys that vote are not the ${operator.publicKeys.length} of the file`;
 };
 
-const recover = async (operator: CarelessOperator): Promise<void> => {
+/** Follows Baton's advice until all is well, and otherwise records a dead end. */
+export const recover = async (operator: CarelessOperator): Promise<void> => {
   const { deployment, findings } = operator;
   const endMs = deployment.nowMs + giveUpMs;
   while (!listFindings(operator).some(isUnsafe)) {
     checkChainId(operator);
-    if (!(await operator.isApplied())) await operator.applyCurrent();
-    await followAdvice(operator);
+    await operator.followAdvice();
     await advance(deployment.world, adviceEveryMs);
     const detail = await findProblem(operator);
     if (detail === null) return;
@@ -171,7 +174,8 @@ const recover = async (operator: CarelessOperator): Promise<void> => {
 
 export const bringOldFilesBack = async (deployment: Deployment): Promise<Finding[]> => {
   const { world, model } = deployment;
-  const operator = new CarelessOperator(deployment);
+  const Operator = world.config.custody === 'gate' ? MemberOperator : CarelessOperator;
+  const operator = new Operator(deployment);
   await operator.protect();
   operator.interruptChance = 0.15;
   for (let step = 0; step < stepCount; step += 1) {
