@@ -16,14 +16,14 @@ import { jo, robin } from '../operators.ts';
 import { Prng } from '../prng.ts';
 import { advance } from '../unattended.ts';
 import { ChangingOperator } from './changes.ts';
-import { cometbftMembers } from './clients/cometbft.ts';
 import { spareKeys } from './clients/ethereum.ts';
 import type { Deployment } from './deployment.ts';
 import { firstStart, listEvents, type ClientEvent } from './events.ts';
 import { awsFaults, quickCommands } from './faults.ts';
-import { models } from './models.ts';
+import { memberModels, models } from './models.ts';
 import type { DriverModel } from './network.ts';
 import { planEvent, type Plan } from './plan.ts';
+import { listSeeds } from './seeds.ts';
 import { settle, withDeployment } from './simulate.ts';
 
 /** BATON_SEEDS=FROM-TO runs other seeds. */
@@ -120,7 +120,7 @@ describe('without a fault', () => {
   test.each([
     ['one-node', models.cometbft],
     ['standby', models.cometbft],
-    ['active-active', cometbftMembers],
+    ['active-active', memberModels['cometbft-active-active']],
   ] as const)('a new chain id is signed within three blocks: %s', (arrangement, model) =>
     run(model, { arrangement, policy: 'stop' }, async (operator, { world, signers }) => {
       await advance(world, 60_000);
@@ -307,12 +307,7 @@ const failedMove: ClientEvent = {
   },
 };
 
-const [firstSeed = 1, lastSeed = firstSeed] = (process.env['BATON_SEEDS'] ?? '1-3')
-  .split('-')
-  .map(Number);
-const seeds = Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);
-
-test.each(seeds)('random changes during faults end with one signer: seed %i', (seed) => {
+test.each(listSeeds('1-3'))('random changes during faults end with one signer: seed %i', (seed) => {
   const random = new Prng(seed * 7_919);
   const model = [models.cometbft, signer, models['ethereum-keymanager']][seed % 3] ?? signer;
   const options = {

@@ -134,6 +134,15 @@ test.each([
   }),
 );
 
+/** It lacks the hang: Baton notices a member's hung client only after five epochs, and does not page. */
+test('the life of ethereum-active-active', () =>
+  protect(memberModels['ethereum-active-active'], 'active-active', async (run) => {
+    for (const step of listSteps('active-active').slice(2)) {
+      if (step !== 'hang') await take(run, [step]);
+    }
+    await runControl(run.life);
+  }));
+
 test('a daemon may need longer for its start than the deadline of Verify', () => {
   const model = { ...models.systemd, pace: { ...models.systemd.pace, loadMs: 250_000 } };
   return protect(model, 'standby', (run) => take(run, ['switch over']));
