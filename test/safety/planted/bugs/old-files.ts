@@ -6,6 +6,7 @@ const oldFiles = (driver: string, seeds: number): Catcher =>
 
 const keySets = [oldFiles('ethereum-signer', 12), oldFiles('ethereum-keymanager', 12)];
 const cometbft = [oldFiles('cometbft', 80)];
+const ethereumMembers = oldFiles('ethereum-active-active', 30);
 
 export const oldFileBugs: readonly Bug[] = [
   {
@@ -52,5 +53,30 @@ export const oldFileBugs: readonly Bug[] = [
       edit('guard/hand-over/own-key.ts', '&& isHandedOver(host.config)', '&& isBound'),
     ],
     catchers: cometbft,
+  },
+  {
+    name: 'old-file-drops-a-member',
+    story:
+      "Only a lease's holder must stay in the configuration, so a member leaves it and signs on.",
+    edits: [
+      edit(
+        'cli/operations/plan/leaving-signers.ts',
+        'if (!leaving) return;',
+        "if (!leaving || leaving.role === 'member') return;",
+      ),
+    ],
+    catchers: [oldFiles('cometbft-active-active', 30), ethereumMembers],
+  },
+  {
+    name: 'export-overlooks-a-member',
+    story: 'A removed key is exported as soon as the listed members have dropped it.',
+    edits: [
+      edit(
+        'cli/commands/export-state/removed-keys.ts',
+        'if (!member.sealed) continue;',
+        'if (!member.sealed || !isListed) continue;',
+      ),
+    ],
+    catchers: [ethereumMembers],
   },
 ];
