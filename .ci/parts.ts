@@ -4,7 +4,7 @@ import { controls } from '../test/safety/model/controls.ts';
 import { scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active/bugs.ts';
-import { driverNames } from '../test/safety/sim/drivers/models.ts';
+import { driverNames, memberModels } from '../test/safety/sim/drivers/models.ts';
 import { rowNames, rows, type Row } from '../test/support/life-cycle/rows.ts';
 import { networks } from '../test/system/watch/networks.ts';
 import {
@@ -172,15 +172,20 @@ export const defaultParts: readonly CiPart[] = [
     needs: [],
     inputs: [
       ...simInputs,
-      { include: ['test/safety/sim/drivers/{life-cycle,changes}.slow.test.ts'] },
+      { include: ['test/safety/sim/drivers/{life-cycle,changes,members}.slow.test.ts'] },
     ],
     jobs: [
-      { command: 'vitest run --project long life-cycle drivers/changes', vitest: true },
+      {
+        command: 'vitest run --project long life-cycle drivers/changes drivers/members',
+        vitest: true,
+      },
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
       sim('--machines'),
       sim('--driver all --seeds 2'),
       sim('--old-files --driver cometbft --seeds 4'),
       sim('--old-files --driver ethereum-signer,ethereum-keymanager,near --seeds 1'),
+      sim('--old-files --driver cometbft-active-active --seeds 3'),
+      sim('--old-files --driver ethereum-active-active --seeds 1'),
       sim('--gate --seeds 50'),
       ...Object.keys(plants).map((plant) =>
         simControl(`--gate --seeds 5 --plant ${plant}`, /^Violated: two signatures/m),
@@ -338,10 +343,12 @@ export const fullParts: readonly CiPart[] = [
     description: "200 of today's seeds of each driver against slow clients, and 20 with old files",
     needs: [],
     inputs: simInputs,
-    jobs: driverNames.flatMap((name) => [
-      simToday(`--driver ${name} --seeds 200`),
-      simToday(`--old-files --driver ${name} --seeds 20`),
-    ]),
+    jobs: [
+      ...driverNames.map((name) => simToday(`--driver ${name} --seeds 200`)),
+      ...[...driverNames, ...Object.keys(memberModels)].map((name) =>
+        simToday(`--old-files --driver ${name} --seeds 20`),
+      ),
+    ],
   },
   {
     name: 'year',
