@@ -24,11 +24,19 @@ const findLanes = ({ id, chain }: ValidatorConfig): Lanes | undefined =>
 const listLanes = (config: ValidatorConfig): readonly LanePart[] =>
   findLanes(config)?.all ?? [{ part: (watermark) => watermark }];
 
-/** Runs the action for each lane, with limited concurrency. @throws the first error. */
-export const forEachLane = <T>(
+/**
+ * Runs the action for each lane, with limited concurrency. The last lane waits until all others have
+ * succeeded, because `readLastLane` lets it stand for them.
+ * @throws the first error.
+ */
+export const forEachLane = async <T>(
   config: ValidatorConfig,
   action: (lane: LanePart) => Promise<T>,
-): Promise<T[]> => mapAll(listLanes(config), maxConcurrency, action);
+): Promise<T[]> => {
+  const lanes = listLanes(config);
+  const others = await mapAll(lanes.slice(0, -1), maxConcurrency, action);
+  return [...others, ...(await Promise.all(lanes.slice(-1).map(action)))];
+};
 
 /** Reads the lane that is opened last. If it exists, all lanes do. */
 export const readLastLane = (
