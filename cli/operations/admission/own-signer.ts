@@ -48,6 +48,20 @@ const showsNothingAbove = async (
     ? (await chains.hasSignedAbove(config, height, clock.timeout(getQueryMs(config)))) === false
     : lastSigned <= height;
 
+/**
+ * Minutes after Ethereum's last member has stopped, the range above its last duty is too long to
+ * search, and yet that duty still counts as a recent signature.
+ */
+const missedLatestDuties = async (
+  { chains, clock }: Context,
+  config: ValidatorConfig,
+  above: number,
+): Promise<boolean> => {
+  const signal = clock.timeout(getQueryMs(config));
+  const results = (await chains.searchLatestDuties?.(config, above, signal)) ?? [];
+  return results.length * 2 > config.vantages.length && results.every(({ signed }) => !signed);
+};
+
 /** Undefined if the guard does not respond, as those before 0.4.0 do not. */
 const requestLastDuty = async (
   { lease, records, clock }: Context,
@@ -91,10 +105,14 @@ export const explainsSignatures = async (
   if (config.custody === 'gate') {
     const arbiter = await readArbiter(context, config);
     if (!arbiter) return false;
-    return showsNothingAbove(context, config, {
+    const seen = {
       height: toHeight(arbiter.watermark),
       lastSigned: arbiter.hasClaims ? lastSigned : null,
-    });
+    };
+    if (await showsNothingAbove(context, config, seen)) return true;
+    return (
+      lastSigned === null && arbiter.hasClaims && missedLatestDuties(context, config, seen.height)
+    );
   }
   const { holder, watermark: start } = (await context.lease.read(config.id)) ?? {};
   if (!holder || !(await context.records.readReport(config.id, holder))?.signing) return false;

@@ -153,8 +153,7 @@ describe.each(Object.entries(memberModels))('%s', (_, model) => {
       await advance(deployment.world, pageMs);
       await recover(operator);
       await expectSigners(story, ['amber']);
-      // On Ethereum, `gate add` waits until every key has missed a duty.
-      const downMs = pageMs + rejoinMs + (model.keyDutyMs ?? 0);
+      const downMs = pageMs + rejoinMs;
       expect(story.countMissed()).toBeLessThanOrEqual(downMs / model.dutyMs + 1);
     }));
 });
