@@ -2,10 +2,9 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { hasSigningKey, memberTerm, nextVersion, type Member } from '../../../core/guard/member.ts';
 import { reportsDistress } from '../../../core/compat/legacy-text.ts';
-import type { NodeView } from '../../../core/problems/nodes.ts';
 import { isAdmitted } from '../../../core/safety/member-table.ts';
 import { formatDuty } from '../../../core/safety/watermark.ts';
-import { readMemberships, type Signer } from '../../../functions/queries/signers.ts';
+import { readMemberships } from '../../../functions/queries/signers.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { checkExistingKeys, requireSilentKeys } from '../admission/admit.ts';
 import { requireNoKeyOnNodes } from '../admission/handed-over.ts';
@@ -15,7 +14,7 @@ import { closeLanes, readLastLane, requireArbiter } from '../arbiter-lanes.ts';
 import { notConfirmed, parseValidator, releaseKey, type Context } from '../context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { gateJson } from './json.ts';
-import { readMembersView, type MembersView } from './members-view.ts';
+import { isLastLive, readMembersView } from './members-view.ts';
 import { showGate } from './show.ts';
 import { requireNoPendingOrder } from '../../../functions/queries/power-orders.ts';
 
@@ -161,23 +160,6 @@ export const addMember = async (
     ],
     json: { validator: config.id, node: node.id, member: true },
   };
-};
-
-const signsNow = ({ current }: NodeView): boolean =>
-  current !== null && current.signing && current.synced && current.distress === null;
-
-/** Whether the validator may stop signing without this member. */
-const isLastLive = (
-  { members, nodes, reports }: MembersView,
-  { id, isListed }: Signer,
-): boolean => {
-  const isDown =
-    isListed &&
-    (!reports[id]?.signing || nodes.some((node) => node.id === id && node.guard === 'silent'));
-  const others = nodes.filter(
-    (node) => node.id !== id && members.some((member) => member.id === node.id),
-  );
-  return !isDown && !others.some(signsNow);
 };
 
 const remove = async (

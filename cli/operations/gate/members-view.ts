@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { getGuardLiveness } from '../../../core/guard/report-age.ts';
 import { buildNodeViews, type NodeView } from '../../../core/problems/nodes.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -13,6 +14,7 @@ export interface MembersView {
   /** The listed nodes. */
   readonly nodes: readonly NodeView[];
   readonly reports: Readonly<Record<string, NodeReport | undefined>>;
+  readonly atMs: number;
 }
 
 const readMs = durationMs(30_000);
@@ -28,5 +30,26 @@ export const readMembersView = async (
     readMembers(context, { config, allowsPartial: true, signal }),
   ]);
   if (snapshot.readErrors.unreachable && snapshot.readErrors.error) throw snapshot.readErrors.error;
-  return { members, nodes: buildNodeViews(snapshot), reports: snapshot.reports };
+  return {
+    members,
+    nodes: buildNodeViews(snapshot),
+    reports: snapshot.reports,
+    atMs: snapshot.atMs,
+  };
+};
+
+const signsNow = ({ nodes, reports, atMs }: MembersView, { id, member }: Membership): boolean => {
+  const report = reports[id];
+  if (!report?.signing || !report.synced || report.distress !== null) return false;
+  const guard = nodes.find((node) => node.id === id)?.guard;
+  // Until a survey has seen a new member's report, the age of its membership bounds that report's.
+  const age = { minMs: 0, maxMs: atMs - member.atMs };
+  return (guard === 'unknown' ? getGuardLiveness(age, false) : guard) === 'alive';
+};
+
+/** Whether the validator may stop signing without this member. */
+export const isLastLive = (view: MembersView, { id, isListed }: Membership): boolean => {
+  const isSilent = view.nodes.some((node) => node.id === id && node.guard === 'silent');
+  const isDown = isListed && (isSilent || view.reports[id]?.signing !== true);
+  return !isDown && !view.members.some((other) => other.id !== id && signsNow(view, other));
 };

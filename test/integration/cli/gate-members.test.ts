@@ -300,6 +300,13 @@ describe('a key that has left an Ethereum set', () => {
   });
 });
 
+test('one of three new members is removed without a question before the first survey', async () => {
+  await enrolled(gate);
+  await addMembers();
+  for (const node of Object.values(ids)) await report(node);
+  expect(await run('gate', 'remove', hub, 'amber'), text).toBe('ok');
+});
+
 describe('with members that are dead', () => {
   /** The survey has seen the same report of each dead node for 25 minutes. */
   const start = async (dead: readonly NodeId[], fields: Partial<NodeReport> = {}) => {
