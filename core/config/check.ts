@@ -356,7 +356,7 @@ const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: Chai
       config,
       'nodes',
       `custody gate with ${nodes.length} node: expected at least ${minMembers}, better 3`,
-      'Add nodes, or set custody to release.',
+      'List another node. Until the validator is enrolled, you can also set custody to release.',
     );
   }
   if (policy.onControlPlaneLoss !== 'stop') {

@@ -37,7 +37,7 @@ export class MemberStore {
         }
         throw new BatonError(
           'LeaseUnreachable',
-          'you may not list the members (dynamodb:Scan), so Baton cannot check who may sign',
+          'you may not list the members (dynamodb:Scan), so Baton cannot check all of them',
           { reason: 'AccessDenied', cause, fix: 'Use the custodian role.' },
         );
       },
