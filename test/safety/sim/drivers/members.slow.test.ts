@@ -158,6 +158,38 @@ describe.each(Object.entries(memberModels))('%s', (_, model) => {
     }));
 });
 
+test.each<[string, (story: Story) => unknown]>([
+  [
+    'an old file names another holder',
+    async ({ operator, amber }) => {
+      await operator.leave(amber);
+      await operator.applyVersion(1);
+    },
+  ],
+  [
+    'only one member is left',
+    async ({ operator, amber, birch }) => {
+      for (const { name } of [amber, birch]) await operator.gate('remove', name);
+    },
+  ],
+  ["a member's client is stopped", ({ birch }) => birch.systemd.stop()],
+  [
+    'a member gets its old key and settings back',
+    ({ birch, deployment }) => {
+      birch.process.client.files?.writeKeys();
+      birch.process.client.files?.writeSettings('own');
+      deployment.startByHand(birch, 'restart');
+    },
+  ],
+])('the advice restores the members at no cost if %s', (_, cause) =>
+  play(cometbft, async (story) => {
+    await cause(story);
+    await advance(story.deployment.world, pageMs);
+    await recover(story.operator);
+    expect(story.countMissed()).toBe(0);
+  }),
+);
+
 describe('after an outage of the table, a notice', () => {
   const outageMs = 5 * minuteMs;
 
