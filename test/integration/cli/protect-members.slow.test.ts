@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { ArbiterStore } from '../../../adapters/aws/stores/arbiter.ts';
 import { protectJson } from '../../../cli/commands/protect/json.ts';
 import { protect } from '../../../cli/commands/protect/protect.ts';
 import { apply } from '../../../cli/operations/apply/apply.ts';
@@ -163,6 +164,16 @@ describe.each(Object.entries(memberModels))('%s', (_, model) => {
       await waitForSigners(scene.environment, everyNode);
     }),
   );
+
+  test('if one write of the enrolment is lost, the next run finishes', () =>
+    withScene(model, async (scene) => {
+      const lost = { outcome: 'unknown', cause: new Error('timeout') } as const;
+      const open = vi.spyOn(ArbiterStore.prototype, 'open').mockResolvedValueOnce(lost);
+      onTestFinished(() => open.mockRestore());
+      await expect(scene.protect()).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+      expect(await scene.protect()).toMatchObject({ pausedAt: undefined });
+      await waitForSigners(scene.environment, everyNode);
+    }));
 
   test('if the others stop while amber is out, amber signs again, and the test is repeated', () =>
     withScene(model, async (scene) => {
