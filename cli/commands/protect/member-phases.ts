@@ -95,8 +95,8 @@ const removeMember = async (
   node: NodeConfig,
 ): Promise<boolean> => {
   const args = { subcommand: 'remove', validator: config.id, node: node.name };
-  // `chooseMember` has just heard from every member. The status, on which `gate remove` bases its
-  // question about the last live member, cannot date their reports this soon after the enrolment.
+  // `chooseMember` has just heard from every member. `gate remove` would ask about the last live
+  // member on the evidence of the last survey, which is older.
   await gate(custodian, args, { yes: true });
   const hasDropped = async (): Promise<boolean> =>
     (await custodian.records.readReport(config.id, node.id))?.signing === false;
