@@ -133,7 +133,10 @@ const deliverKeys = async (
 ): Promise<Renewal> => {
   const { config } = rollout;
   const outdated = rollout.nodes.filter(({ hasOldKeys }) => hasOldKeys);
-  if (outdated.length === 0) return nothingLeft;
+  if (outdated.length === 0) {
+    const isWaiting = rollout.nodes.some(({ isUnconfirmed }) => isUnconfirmed);
+    return isWaiting ? renewMembers(context, rollout) : nothingLeft;
+  }
   if (outdated.some(({ follows }) => !follows)) {
     return leaveToOperator(config, "Once the guards' files name the new key");
   }

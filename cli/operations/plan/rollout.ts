@@ -28,6 +28,8 @@ export interface NodeRollout {
   readonly isUnpublished: boolean;
   /** It is the holder or a member, and has other keys than the vault. */
   readonly hasOldKeys: boolean;
+  /** It is a member that was given the vault's keys, but whose guard has not reported them. */
+  readonly isUnconfirmed: boolean;
   /** It may have other keys than the vault, and a move has taken its term. */
   readonly isMoving: boolean;
 }
@@ -73,16 +75,22 @@ export const readRollout = async (
     const isUnpublished = published
       ? !isSameIdentity(published, { ...published, ...identity })
       : follows && differences.length > 0;
-    const mayDiffer = isReplacement || differences.some((name) => name !== 'chain.chainId');
+    const reportsOtherKeys = differences.some((name) => name !== 'chain.chainId');
+    const mayDiffer = isReplacement || reportsOtherKeys;
     const { sealed, isMoving = false } = mayDiffer ? await readSealed(context, config, node) : {};
     const hasOldKeys = Boolean(sealed) && !(vault && isReleaseOf(sealed, vault));
-    return { node, follows, differences, isUnpublished, hasOldKeys, isMoving };
+    const isUnconfirmed =
+      config.custody === 'gate' && follows && reportsOtherKeys && Boolean(sealed) && !hasOldKeys;
+    return { node, follows, differences, isUnpublished, hasOldKeys, isUnconfirmed, isMoving };
   };
   return { config, identity, nodes: await Promise.all(config.nodes.map(readNode)) };
 };
 
 export const isUnfinished = ({ nodes }: Rollout): boolean =>
-  nodes.some(({ follows, isUnpublished, hasOldKeys }) => isUnpublished || (follows && hasOldKeys));
+  nodes.some(
+    ({ follows, isUnpublished, hasOldKeys, isUnconfirmed }) =>
+      isUnpublished || isUnconfirmed || (follows && hasOldKeys),
+  );
 
 const describeNewKeys = (config: ValidatorConfig, names: string): string => {
   if (config.custody === 'gate') {
@@ -104,6 +112,7 @@ export const formatRollout = ({ config, nodes }: Rollout, changesIdentity: boole
       .join(', ');
   const restarting = listNames(({ isUnpublished, hasOldKeys }) => isUnpublished && !hasOldKeys);
   const renewed = listNames(({ follows, hasOldKeys }) => follows && hasOldKeys);
+  const unconfirmed = listNames(({ isUnconfirmed }) => isUnconfirmed);
   const moving = listNames(({ isMoving }) => isMoving);
   // The oldest guards report none of their settings.
   const old = listNames(
@@ -114,6 +123,7 @@ export const formatRollout = ({ config, nodes }: Rollout, changesIdentity: boole
       ? `  ! The move from ${moving} is under way, and gives only the keys that were approved for it.`
       : restarting && `  ~ The guards of ${restarting} follow by a restart of a few seconds.`,
     renewed && `  ~ ${describeNewKeys(config, renewed)}`,
+    unconfirmed && `  ! The guards of ${unconfirmed} have not reported the new keys yet.`,
     old &&
       `  ! The guards of ${old} take the chain id and the keys only from their files, and cannot sign with others. First run: baton upgrade ${config.id}`,
   ].filter((line) => line !== '');

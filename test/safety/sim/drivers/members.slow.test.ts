@@ -280,6 +280,20 @@ describe('an Ethereum key', () => {
       expect(story.countMissed()).toBe(0);
     }));
 
+  test('leaves while a member is dead, and a second apply still says how to finish', () =>
+    play(ethereum, async (story) => {
+      const { operator, deployment, cedar } = story;
+      await operator.environment.cause('cut power', cedar.name);
+      await operator.toggleCustomer(getCustomer(story));
+      await operator.applyCurrent();
+      expect(await operator.isApplied()).toBe(false);
+      await operator.followAdvice();
+      expect(deployment.members).not.toContain(cedar);
+      expect(await operator.isApplied()).toBe(true);
+      await giveAway(story);
+      expect(story.countMissed()).toBe(0);
+    }));
+
   /** Its last provider has signed for a future epoch, which only the history shows. */
   const leaveAndReturn = async (story: Story, { hasHistory }: { hasHistory: boolean }) => {
     const { operator, deployment } = story;
