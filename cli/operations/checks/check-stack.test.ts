@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { alarmNames } from '../../../core/fleet/alarms.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { homeWith, listAlarms } from '../../../test/infra/alarms/stack.ts';
 import { amber, birch, cedar, makeConfig } from '../../../test/support/core.ts';
@@ -15,6 +16,11 @@ const alarm = (name: string, options: Partial<AlarmFacts> = {}): AlarmFacts => (
   sinceMs: 0,
   ...options,
 });
+const deployed = (Monitoring: string, SlackEnabled = 'false'): AlarmFacts[] =>
+  [...listAlarms(homeWith({ Monitoring, SlackEnabled }))].map(([id, definition]) =>
+    alarm(id, { actions: definition.alarm.length }),
+  );
+const healthyAlarms = deployed('full');
 const facts = (options: Partial<StackFacts> = {}): StackFacts => ({
   stack: 'baton',
   documents: {
@@ -25,8 +31,7 @@ const facts = (options: Partial<StackFacts> = {}): StackFacts => ({
   },
   keyState: { value: 'Enabled' },
   secrets: { value: { locked: [], open: [], stranded: [] } },
-  alarms: { value: [alarm('One'), alarm('Two', { actions: 0 })] },
-  runbooks: ['One', 'Two'],
+  alarms: { value: healthyAlarms },
   subscriptions: { value: { confirmed: 2, pending: 0 } },
   schedules: { value: [{ name: 'baton-WatchSchedule-1', state: 'ENABLED' }] },
   clockAheadMs: { value: 9_999 },
@@ -70,43 +75,6 @@ describe('the stack', () => {
   test.each<[string, Partial<StackFacts>, string]>([
     ['documents', { documents: { value: [{ name: 'baton-fence', same: false }] } }, 'warn'],
     ['custody-key', { keyState: { value: 'PendingDeletion' } }, 'fail'],
-    ['alarms', { alarms: { value: [] } }, 'fail'],
-    [
-      'alarms',
-      { alarms: { value: [alarm('One', { actions: 0 }), alarm('Two', { actions: 0 })] } },
-      'fail',
-    ],
-    [
-      'alarms',
-      { alarms: { value: [alarm('One'), alarm('Two', { actionsEnabled: false })] } },
-      'fail',
-    ],
-    ['alarms', { alarms: { value: [alarm('One')] } }, 'warn'],
-    ['alarms', { alarms: { value: [alarm('One'), alarm('Two', { state: 'ALARM' })] } }, 'warn'],
-    [
-      'alarms',
-      {
-        alarms: {
-          value: [
-            alarm('One'),
-            alarm('Two', { state: 'INSUFFICIENT_DATA', sinceMs: nowMs - 3_600_001 }),
-          ],
-        },
-      },
-      'warn',
-    ],
-    [
-      'alarms',
-      {
-        alarms: {
-          value: [
-            alarm('One'),
-            alarm('Two', { state: 'INSUFFICIENT_DATA', sinceMs: nowMs - 3_600_000 }),
-          ],
-        },
-      },
-      'ok',
-    ],
     ['subscriptions', { subscriptions: { value: { confirmed: 0, pending: 1 } } }, 'fail'],
     ['subscriptions', { subscriptions: { value: { confirmed: 1, pending: 1 } } }, 'warn'],
     ['subscriptions', { subscriptions: { value: null } }, 'unchecked'],
@@ -196,19 +164,36 @@ test('the low concurrency limit of a new account, and a half-done upgrade, are w
 });
 
 describe('the alarms of the template', () => {
-  const deployed = (Monitoring: string): AlarmFacts[] =>
-    [...listAlarms(homeWith({ Monitoring, SlackEnabled: 'false' }))].map(([id, definition]) =>
-      alarm(id, { actions: definition.alarm.length }),
-    );
-  const runbooks = ['essential', 'full']
-    .flatMap(deployed)
-    .map(({ name }) => name.replace('baton-', ''));
-  const getState = (value: AlarmFacts[]): string | undefined =>
-    checkStack('alarms', { alarms: { value }, runbooks })[0]?.state;
+  const check = (value: AlarmFacts[]): Finding[] => checkStack('alarms', { alarms: { value } });
+  const getState = (value: AlarmFacts[]): string | undefined => check(value)[0]?.state;
+  const others = healthyAlarms.filter(({ name }) => name !== 'baton-GuardSilent');
+  const withOne = (options: Partial<AlarmFacts>): AlarmFacts[] => [
+    ...others,
+    alarm('GuardSilent', options),
+  ];
+  const withoutDataFor = (ms: number): AlarmFacts[] =>
+    withOne({ state: 'INSUFFICIENT_DATA', sinceMs: nowMs - ms });
 
+  test('are exactly those that the doctor knows', () => {
+    const names = ['essential', 'full']
+      .flatMap((setting) => deployed(setting, 'true'))
+      .map(({ name }) => name.replace('baton-', ''));
+    expect(alarmNames).toEqual([...new Set(names)].sort());
+  });
   test.each(['essential', 'full'])('pass with %s monitoring, unless one is missing', (setting) => {
     const alarms = deployed(setting);
     expect(getState(alarms)).toBe('ok');
     expect(alarms.filter((_, index) => getState(alarms.toSpliced(index, 1)) === 'ok')).toEqual([]);
+  });
+  test.each<[string, AlarmFacts[], string]>([
+    ['none exists', [], 'fail'],
+    ['none notifies', healthyAlarms.map((found) => ({ ...found, actions: 0 })), 'fail'],
+    ['one is disabled', withOne({ actionsEnabled: false }), 'fail'],
+    ['one is missing', others, 'warn'],
+    ['one fires', withOne({ state: 'ALARM' }), 'warn'],
+    ['one has had no data for over an hour', withoutDataFor(3_600_001), 'warn'],
+    ['one has had no data for just an hour', withoutDataFor(3_600_000), 'ok'],
+  ])('%s', (_, alarms, state) => {
+    expectStates(check(alarms), state);
   });
 });

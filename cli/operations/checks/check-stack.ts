@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { omittedAlarms, validatorAlarms } from '../../../core/fleet/alarms.ts';
+import { alarmNames, omittedAlarms, validatorAlarms } from '../../../core/fleet/alarms.ts';
 import { pluralize } from '../../../core/format.ts';
 import { formatSiteHint } from '../../../core/config/site.ts';
 import { parseSlackUser } from '../../../core/config/slack-names.ts';
@@ -124,10 +124,10 @@ const listOmittedAlarms = (found: readonly AlarmFacts[], stack: string): readonl
   return [...optionalAlarms, ...omittedAlarms[isEssential ? 'essential' : 'full']];
 };
 
-const checkAlarmsEnabled = ({ alarms, runbooks, stack }: StackFacts, nowMs: EpochMs): Diagnosis =>
+const checkAlarmsEnabled = ({ alarms, stack }: StackFacts, nowMs: EpochMs): Diagnosis =>
   checkObserved(alarms, permissionHint, (found) => {
     const omitted = listOmittedAlarms(found, stack);
-    const missing = runbooks.filter(
+    const missing = alarmNames.filter(
       (name) =>
         !omitted.includes(name) && !found.some((alarm) => alarm.name === `${stack}-${name}`),
     );
@@ -164,7 +164,7 @@ const checkAlarms = (facts: StackFacts, nowMs: EpochMs): Diagnosis => {
   const firing = observedValue(facts.alarms)?.filter(({ state }) => state === 'ALARM') ?? [];
   if (firing.length === 0) return enabled;
   const sentence = `Firing now: ${joinNames(firing)}.`;
-  const runbooks = facts.runbooks.filter((name) =>
+  const runbooks = alarmNames.filter((name) =>
     firing.some((alarm) => alarm.name === `${facts.stack}-${name}`),
   );
   const next =

@@ -1,9 +1,8 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { root, runbooksFolder } from '../../../adapters/os/installation.ts';
+import { root } from '../../../adapters/os/installation.ts';
 import { canonicalJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { obstacleRunbook } from '../../../core/fleet/alarms.ts';
 import type { ClientInfo } from '../../../core/guard/client.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -65,12 +64,6 @@ const compareDocuments = (reader: StackReader, signal: AbortSignal): Promise<Doc
     }),
   );
 
-const listRunbooks = async (): Promise<string[]> =>
-  (await readdir(runbooksFolder))
-    .filter((file) => file.endsWith('.md') && file !== 'README.md')
-    .map((file) => file.slice(0, -3))
-    .filter((name) => name !== obstacleRunbook);
-
 export const readDeployed = async (context: Context): Promise<StackFacts> => {
   const signal = context.clock.timeout(readMs);
   const { stackReader: reader } = context;
@@ -83,7 +76,6 @@ export const readDeployed = async (context: Context): Promise<StackFacts> => {
     schedules,
     clockAheadMs,
     concurrency,
-    runbooks,
   ] = await Promise.all([
     observe(compareDocuments(reader, signal)),
     observe(reader.keyState(signal)),
@@ -93,7 +85,6 @@ export const readDeployed = async (context: Context): Promise<StackFacts> => {
     observe(reader.schedules(signal)),
     observe(reader.clockAheadMs(signal)),
     observe(reader.concurrency(signal)),
-    listRunbooks(),
   ]);
   return {
     stack: reader.stack,
@@ -105,7 +96,6 @@ export const readDeployed = async (context: Context): Promise<StackFacts> => {
     schedules,
     clockAheadMs,
     concurrency,
-    runbooks,
   };
 };
 

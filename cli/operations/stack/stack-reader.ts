@@ -72,8 +72,6 @@ export interface StackFacts {
   readonly keyState: Observed<string>;
   readonly secrets: Observed<SecretsStatus>;
   readonly alarms: Observed<readonly AlarmFacts[]>;
-  /** The alarms that this version has runbooks for, without the stack's prefix. */
-  readonly runbooks: readonly string[];
   readonly subscriptions: Observed<{ readonly confirmed: number; readonly pending: number } | null>;
   readonly schedules: Observed<readonly { readonly name: string; readonly state: string }[]>;
   readonly clockAheadMs: Observed<number>;

@@ -86,7 +86,6 @@ const deployed: StackFacts = {
   secrets: { unknown: '' },
   keyState: unknown,
   alarms: unknown,
-  runbooks: [],
   subscriptions: unknown,
   schedules: unknown,
   clockAheadMs: unknown,

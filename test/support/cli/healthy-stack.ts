@@ -1,15 +1,12 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { obstacleRunbook } from '../../../core/fleet/alarms.ts';
+import { alarmNames } from '../../../core/fleet/alarms.ts';
 import type { StackReader } from '../../../cli/operations/stack/stack-reader.ts';
 
 /** A `StackReader` for a healthy stack and healthy machines. */
 
 const root = join(import.meta.dirname, '..', '..', '..');
-const alarmNames = readdirSync(join(root, 'docs', 'runbooks'))
-  .flatMap((file) => /^(\w+)\.md$/.exec(file)?.[1] ?? [])
-  .filter((name) => name !== 'README' && name !== obstacleRunbook);
 
 export const createHealthyStack = (): StackReader => ({
   stack: 'baton',
