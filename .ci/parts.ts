@@ -283,14 +283,9 @@ export const defaultParts: readonly CiPart[] = [
 export const fullParts: readonly CiPart[] = [
   {
     name: 'deploy',
-    description: 'the template, its permissions and the built functions',
+    description: 'sam validate --lint and sam build; the permissions and the built functions',
     needs: ['python3-venv', 'shellcheck', 'systemd', 'venv'],
-    jobs: [
-      { command: npm('check:deploy') },
-      {
-        command: `env PATH="$PWD/.cache/venv/bin:$PATH" SAM_CLI_TELEMETRY=0 ${npm('sam:build', '--build-dir .cache/ci/sam-build')}`,
-      },
-    ],
+    jobs: [{ command: npm('check:deploy') }],
   },
   {
     name: 'localstack',

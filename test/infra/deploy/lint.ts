@@ -107,19 +107,13 @@ export const validateFindings = async (tools: Tools): Promise<Finding[]> => {
     : [finding('SamValidate', 'template.yaml', firstLines(output))];
 };
 
-export const buildFindings = async (tools: Tools, folder: string): Promise<Finding[]> => {
-  const { code, output } = await tools.run(
-    'sam',
-    'build',
-    '--no-cached',
-    '--parallel',
-    '--build-dir',
-    folder,
-  );
+/** Runs `sam build` as a user types it, so that only samconfig.toml configures it. */
+export const buildFindings = async (tools: Tools): Promise<Finding[]> => {
+  const { code, output } = await tools.run('sam', 'build');
   if (code !== 0) {
     return [finding('SamBuild', 'template.yaml', output.split('\n').slice(-8).join('\n'))];
   }
-  return /npm (install|ci)|NpmInstall/.test(output)
+  return /npm ?(install|ci|update)/i.test(output)
     ? [finding('SamBuildInstalls', 'template.yaml', 'sam build runs npm install')]
     : [];
 };

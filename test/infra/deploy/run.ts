@@ -189,9 +189,9 @@ const main = async (): Promise<void> => {
   const tools = new Tools(root, await ensureVenv(root, log));
   const template = loadTemplate(fromRoot('template.yaml'));
   counts['resources'] = Object.keys(treeAt(template.tree, 'Resources')).length;
-  const build = join(cache, 'build');
+  const build = fromRoot('.aws-sam', 'build');
   // The build is the longest step and uses one core, so the other steps run in parallel with it.
-  const building = buildFindings(tools, build);
+  const building = buildFindings(tools);
   await step('rules of the template', () => ruleFindings(template.tree));
   await step('schedules', () => scheduleFindings(template.tree));
   await step('files that the template names', () =>

@@ -30,6 +30,12 @@ const offline: Readonly<Record<string, string>> = {
   PYTHONWARNINGS: 'ignore',
 };
 
+/** The PATH without the folders that npm and .ci/run add, where SAM would find esbuild unaided. */
+const listUserPath = (): string[] =>
+  (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .filter((folder) => !folder.endsWith(join('node_modules', '.bin')));
+
 export class Tools {
   readonly #root: string;
   readonly #bin: string;
@@ -45,11 +51,7 @@ export class Tools {
 
   /** Runs a program with this text on its standard input. */
   runWith(input: string, program: string, ...args: readonly string[]): Promise<ToolResult> {
-    const path = [
-      this.#bin,
-      join(this.#root, 'node_modules', '.bin'),
-      process.env['PATH'] ?? '',
-    ].join(delimiter);
+    const path = [this.#bin, ...listUserPath()].join(delimiter);
     const own = Object.entries(process.env).filter(([name]) => !name.startsWith('AWS_'));
     const env = { ...Object.fromEntries(own), ...offline, PATH: path };
     return new Promise((resolve) => {
