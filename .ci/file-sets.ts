@@ -33,8 +33,15 @@ export const product: FileSet = files(
   'LICENSE',
 );
 
-/** What the product's code reads at run time: units, scripts, templates and the workflow. */
-export const productData: FileSet = { ...product, exclude: [...testsAndPages, '**/*.ts'] };
+/**
+ * What the product's code reads at run time: units, scripts, templates and the workflow. A script
+ * that a part starts is reached by its quoted path, and then its imports count too.
+ */
+export const productData: FileSet = {
+  ...product,
+  exclude: [...testsAndPages, '**/*.ts'],
+  isText: true,
+};
 
 /** Recordings, samples of releases and programs in other languages, whose paths are computed. */
 export const testData: FileSet = {

@@ -255,6 +255,7 @@ export const defaultParts: readonly CiPart[] = [
     needs: localstackNeeds,
     inputs: [
       { include: ['test/infra/localstack/{replay.slow.test.ts,*.py,*.txt}', 'test/infra/asl/**'] },
+      files('test/support/{quiet-log,stack-traces}.ts'),
       productData,
     ],
     jobs: [{ command: 'vitest run --project localstack replay.slow', vitest: true }],

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Tree } from '../../../.ci/inputs.ts';
 import { allParts, defaultParts } from '../../../.ci/parts.ts';
@@ -19,7 +21,30 @@ test('an edit to a page makes one default part stale', () => {
   }
 });
 
+test('the program that an npm script starts is an input of each part that runs the script', () => {
+  const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    scripts: Record<string, string>;
+  };
+  const started = allParts.flatMap((part) =>
+    part.jobs
+      .flatMap(({ command }) => command.match(/(?<=npm run --silent )\S+/g) ?? [])
+      .flatMap((script) => scripts[script]?.match(/\S+\.[jt]s\b/g) ?? [])
+      .map((program) => ({ part: part.name, program })),
+  );
+  expect(started).toContainEqual({ part: 'year', program: 'test/safety/sim/year/run.ts' });
+  expect(started.filter(({ part, program }) => !listStale(program).includes(part))).toEqual([]);
+});
+
 test.each([
+  [
+    'functions/console/style.ts',
+    ['test', 'browser', 'deploy', 'drill'],
+    ['sim', 'seeds', 'machines', 'drivers', 'year', 'watch-days', 'replay', 'explore'],
+  ],
+  ['infra/build/package.ts', ['tarball', 'life-solana'], ['sim', 'watch-days', 'replay']],
+  ['template.yaml', ['sim', 'year', 'replay'], ['explore']],
+  ['test/infra/localstack/replay.py', ['replay'], ['sim']],
+  ['test/support/quiet-log.ts', ['replay', 'test'], ['explore']],
   ['core/safety/lease.ts', ['explore', 'sim', 'test', 'life-solana'], []],
   ['statemachines/failover.asl.json', ['replay', 'sim', 'year', 'drill'], ['explore']],
   ['guard/install.sh', ['lint', 'hand-over', 'tarball', 'life-lightning'], ['explore']],
