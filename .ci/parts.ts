@@ -503,7 +503,7 @@ export const fullParts: readonly CiPart[] = [
   },
 ];
 
-/** These run only when they are named: before a release, or after a change to their own code. */
+/** These run only when they are named, usually after a change to their own code. */
 export const requestParts: readonly CiPart[] = [
   {
     name: 'reworded',

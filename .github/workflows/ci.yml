@@ -13,7 +13,7 @@ on:
         type: boolean
         default: false
       parts:
-        description: Further parts, such as bench, or planted mutate reworded before a release
+        description: Further parts, such as bench, planted, mutate or reworded
         type: string
 
 permissions:

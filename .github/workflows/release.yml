@@ -28,6 +28,14 @@ jobs:
             exit 1
           fi
       - run: npm ci
+      - name: Check that the default parts have passed on these files
+        run: |
+          stale=$(.ci/run --resume --matrix)
+          if [ "$stale" != '[]' ]; then
+            echo ".ci/record.tsv has no pass on this commit's files for $stale." >&2
+            echo 'next: .ci/run --resume, then commit the record and move the tag' >&2
+            exit 1
+          fi
       - run: npm run release
       - name: Build it again, install it, and run the drill
         run: |

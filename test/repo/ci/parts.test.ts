@@ -33,7 +33,7 @@ describe('.ci/run', () => {
     expect(status).toBe(1);
   });
 
-  test('--full leaves out the parts for a release, unless they are named', () => {
+  test('--full leaves out five parts, unless they are named', () => {
     const select = (...args: string[]): unknown => JSON.parse(ci(['--matrix', ...args]).stdout);
     const names = allParts.map(({ name }) => name);
     const byName = ['reworded', 'planted', 'mutate', 'versions', 'bench'];
