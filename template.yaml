@@ -8,9 +8,10 @@ Description: 'Baton: only the holder signs. Watches blockchain validators from o
 Metadata:
   AWS::CloudFormation::Interface:
     ParameterGroups:
+      - Label: { default: Start here }
+        Parameters: [ AlertEmail, SingleOperator, SlackEnabled, RelayEnabled, Monitoring, DryRun ]
       - Label: { default: What Baton may do }
         Parameters:
-          - DryRun
           - ApprovalRequired
           - FailoversPerHour
           - FleetFailoversPerHour
@@ -19,8 +20,6 @@ Metadata:
           - DrillsEnabled
       - Label: { default: Alerts }
         Parameters:
-          - AlertEmail
-          - RelayEnabled
           - ApprovalWaitingSeconds
           - DrillOverdueDays
           - AlertTestOverdueDays
@@ -30,13 +29,7 @@ Metadata:
       - { Label: { default: Vantages in your network }, Parameters: [ VantageSubnetIds, VantageSecurityGroupIds ] }
       - { Label: { default: Power switches in your network }, Parameters: [ PowerSubnetIds, PowerSecurityGroupIds ] }
       - Label: { default: People }
-        Parameters:
-          - SingleOperator
-          - CreateHumanRoles
-          - PipelineRoleArn
-          - PermissionsBoundaryArn
-          - ApprovalsPerSecond
-          - SlackEnabled
+        Parameters: [ CreateHumanRoles, PipelineRoleArn, PermissionsBoundaryArn, ApprovalsPerSecond ]
       - Label: { default: Copies of the table in two more Regions }
         Parameters: [ ReplicaRegion1, ReplicaKeyArn1, ReplicaRegion2, ReplicaKeyArn2 ]
       - Label: { default: A vantage in another Region }
@@ -44,26 +37,45 @@ Metadata:
       - Label: { default: Upgrading and moving }
         Parameters: [ CanaryValidators, LegacyRequesterRights, CarryToKeyArn, CarryFromRoleArn ]
       - Label: { default: Costs }
-        Parameters:
-          - Monitoring
-          - WatchMemoryMb
-          - WatchShards
-          - SurveyShards
-          - ValidatorsMeasured
-          - LogRetentionDays
-          - RunbooksUrl
+        Parameters: [ WatchMemoryMb, WatchShards, SurveyShards, ValidatorsMeasured, LogRetentionDays, RunbooksUrl ]
 
+# Every parameter has a default, and most stacks change only those under "Start here".
+# docs/reference/parameters.md says more about each.
 Parameters:
-  Mode:
+  # ===== Start here =====
+  AlertEmail:
     Type: String
-    Description: 'home: deploys all of Baton. vantage: deploys only a watcher in another Region, which probes from there and starts failovers in the home stack.'
-    Default: home
-    AllowedValues: [ home, vantage ]
+    Description: E-mail address that receives all alerts, once its owner has confirmed the subscription. Empty for none.
+    Default: ''
+    AllowedPattern: ^$|^[^@\s]{1,64}@[^@\s]{1,190}$
+    ConstraintDescription: empty or an e-mail address
+  SingleOperator:
+    Type: String
+    Description: 'true: one person may approve their own requests, so nobody else checks a move or an attestation. false: a second operator must approve.'
+    Default: 'false'
+    AllowedValues: [ 'true', 'false' ]
+  SlackEnabled:
+    Type: String
+    Description: 'true: Baton posts to Slack, with buttons to approve or deny. This needs the SSM parameter described in docs/guides/alerts.md.'
+    Default: 'false'
+    AllowedValues: [ 'true', 'false' ]
+  RelayEnabled:
+    Type: String
+    Description: 'true: alerts also go to pagers, chats or webhooks. This needs the SSM parameter described in docs/guides/alerts.md.'
+    Default: 'false'
+    AllowedValues: [ 'true', 'false' ]
+  Monitoring:
+    Type: String
+    Description: 'full: all alarms and metrics, and the dashboard with the console. essential: pages for the same failures at a lower cost, without the dashboard.'
+    Default: full
+    AllowedValues: [ essential, full ]
   DryRun:
     Type: String
-    Description: 'true: every failover ends after Assess and reports what it would have done. A real drill needs false.'
+    Description: 'true: Baton only reports what each failover would have done. false: it moves validators.'
     Default: 'true'
     AllowedValues: [ 'true', 'false' ]
+
+  # ===== What Baton may do =====
   ApprovalRequired:
     Type: String
     Description: 'true: an approver must confirm every failover, even for validators whose policy is auto.'
@@ -71,13 +83,13 @@ Parameters:
     AllowedValues: [ 'true', 'false' ]
   FailoversPerHour:
     Type: Number
-    Description: Maximum number of automatic failovers on one chain in an hour. It limits the harm when several vantages have the same fault. baton breaker --lift lets the rest start. Use the same value in every vantage stack.
+    Description: Maximum number of automatic failovers on one chain in an hour.
     Default: 5
     MinValue: 1
     MaxValue: 100
   FleetFailoversPerHour:
     Type: Number
-    Description: Maximum number of automatic failovers on all chains together in an hour, and never less than FailoversPerHour. Set it above the number of machines that sign in one zone. Use the same value in every vantage stack.
+    Description: Maximum number of automatic failovers on all chains together in an hour.
     Default: 50
     MinValue: 1
     MaxValue: 1000
@@ -89,16 +101,17 @@ Parameters:
     ConstraintDescription: 4 to 40 of A-Z, a-z, 0-9, _ and -
   SigningKeyArns:
     Type: CommaDelimitedList
-    Description: Comma-separated ARNs of the KMS signing keys of validators with custody gate (docs/advanced.md#active-active-signing). With more than eight, only the tag baton-validator limits which key a node may use.
+    Description: Comma-separated ARNs of the KMS signing keys of validators with custody gate (docs/advanced.md#active-active-signing).
     Default: ''
     AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$
     ConstraintDescription: empty, or ARNs of KMS keys, no aliases
-  AlertEmail:
+  DrillsEnabled:
     Type: String
-    Description: E-mail address that receives all alerts. The recipient must confirm the subscription once. Leave empty for none. You can add other subscribers to the topic.
-    Default: ''
-    AllowedPattern: ^$|^[^@\s]{1,64}@[^@\s]{1,190}$
-    ConstraintDescription: empty or an e-mail address
+    Description: 'true: a schedule moves each validator that has policy.drill to a standby and back.'
+    Default: 'false'
+    AllowedValues: [ 'true', 'false' ]
+
+  # ===== Alerts =====
   ApprovalWaitingSeconds:
     Type: Number
     Description: Seconds that an approval may wait before the alarm ApprovalWaiting fires.
@@ -130,140 +143,67 @@ Parameters:
     MaxValue: 720
   FenceTestEvery:
     Type: String
-    Description: How often Baton tests each fence that acts on a machine. The test stops nothing. The daily test runs every 22 hours, so that a failure is reported within a day. FenceTestFailed fires after 26 hours without success.
+    Description: How often Baton tests each fence that acts on a machine. The test stops nothing.
     Default: rate(1 day)
     AllowedValues: [ rate(1 hour), rate(6 hours), rate(1 day) ]
-  PowerSubnetIds:
-    Type: CommaDelimitedList
-    Description: Comma-separated subnets from which Fence, FenceTest and Rejoin reach management controllers and webhooks (docs/operations/machines.md#tls-and-network). If empty, those functions run outside any VPC.
-    Default: ''
-    AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
-    ConstraintDescription: empty, or ids of subnets
-  PowerSecurityGroupIds:
-    Type: CommaDelimitedList
-    Description: Security groups of Fence, FenceTest and Rejoin. They must allow outbound traffic to the controllers. They must also allow HTTPS to DynamoDB and STS, and to SSM and EC2 in the nodes' Regions.
-    Default: ''
-    AllowedPattern: ^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$
-    ConstraintDescription: empty, or ids of security groups
+
+  # ===== Vantages in your network =====
   VantageSubnetIds:
     Type: CommaDelimitedList
-    Description: Comma-separated subnets in which the functions that probe the chain run, for vantages with private addresses (docs/reference/validators.md). If empty, they run outside any VPC.
+    Description: Comma-separated subnets for the functions that probe the chain, if your vantages have private addresses.
     Default: ''
     AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of subnets
   VantageSecurityGroupIds:
     Type: CommaDelimitedList
-    Description: Security groups of the functions that probe. They must allow outbound traffic to the vantages, and HTTPS to DynamoDB, KMS, SNS, SSM and Step Functions.
+    Description: Security groups of the functions that probe. Set them together with VantageSubnetIds.
     Default: ''
     AllowedPattern: ^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of security groups
-  RelayEnabled:
-    Type: String
-    Description: 'true: alerts also go to pagers, chats or webhooks. This needs the SSM parameter described in docs/guides/alerts.md. false: the stack creates no relay.'
-    Default: 'false'
-    AllowedValues: [ 'true', 'false' ]
-  SingleOperator:
-    Type: String
-    Description: 'true: one person may approve their own requests, and gets one role for everything. Nobody else then checks a move or an attestation (docs/guides/people.md). false: every request needs approval from a second operator.'
-    Default: 'false'
-    AllowedValues: [ 'true', 'false' ]
+
+  # ===== Power switches in your network =====
+  PowerSubnetIds:
+    Type: CommaDelimitedList
+    Description: Comma-separated subnets from which Fence, FenceTest and Rejoin reach management controllers and webhooks.
+    Default: ''
+    AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
+    ConstraintDescription: empty, or ids of subnets
+  PowerSecurityGroupIds:
+    Type: CommaDelimitedList
+    Description: Security groups of Fence, FenceTest and Rejoin. Set them together with PowerSubnetIds.
+    Default: ''
+    AllowedPattern: ^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$
+    ConstraintDescription: empty, or ids of security groups
+
+  # ===== People =====
   CreateHumanRoles:
     Type: String
     Description: 'true: creates the roles requester, approver, custodian and deployer. false: only their policies, for IAM Identity Center.'
     Default: 'true'
     AllowedValues: [ 'true', 'false' ]
-  PermissionsBoundaryArn:
-    Type: String
-    Description: A permissions boundary for every role of this stack. Empty for none.
-    Default: ''
-    AllowedPattern: ^$|^arn:aws[a-z-]*:iam::(\d{12}|aws):policy/[\w+=,.@/-]{1,512}$
-    ConstraintDescription: empty or the ARN of an IAM policy
   PipelineRoleArn:
     Type: String
     Description: The IAM role of your pipeline. It may assume the deployer role without MFA. Empty for none.
     Default: ''
     AllowedPattern: ^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$
     ConstraintDescription: empty or the ARN of an IAM role
+  PermissionsBoundaryArn:
+    Type: String
+    Description: A permissions boundary for every role of this stack. Empty for none.
+    Default: ''
+    AllowedPattern: ^$|^arn:aws[a-z-]*:iam::(\d{12}|aws):policy/[\w+=,.@/-]{1,512}$
+    ConstraintDescription: empty or the ARN of an IAM policy
   ApprovalsPerSecond:
     Type: Number
     Description: Requests per second that the approvals endpoint accepts. It throttles the rest.
     Default: 5
     MinValue: 1
     MaxValue: 100
-  SlackEnabled:
-    Type: String
-    Description: 'true: Baton posts to Slack, and approvers can approve or deny there. This needs the SSM parameter described in docs/guides/alerts.md. false: the stack creates nothing for Slack.'
-    Default: 'false'
-    AllowedValues: [ 'true', 'false' ]
-  DrillsEnabled:
-    Type: String
-    Description: 'true: a schedule moves each validator that has policy.drill to a standby and back. Drills pass the same checks as other moves. false: the stack creates no drill schedule.'
-    Default: 'false'
-    AllowedValues: [ 'true', 'false' ]
-  Monitoring:
-    Type: String
-    Description: 'full: all alarms and metrics, the dashboard, and traces of scheduled calls. essential: pages for the same failures at a lower cost, with fewer alarms and metrics and no dashboard (docs/reference/metrics.md). baton eject chooses essential for a new stack.'
-    Default: full
-    AllowedValues: [ essential, full ]
-  WatchMemoryMb:
-    Type: Number
-    Description: Memory of each watcher in MB. Watchers run all the time, and their CPU share grows with memory. baton doctor names the size that a fleet needs.
-    Default: 256
-    MinValue: 256
-    MaxValue: 3008
-  WatchShards:
-    Type: String
-    Description: Number of watchers that share the fleet. Each runs all the time. baton doctor names the number that a fleet needs.
-    Default: '1'
-    AllowedValues: [ '1', '2', '5', '10' ]
-  SurveyShards:
-    Type: String
-    Description: Number of surveys that share the fleet each minute. Use one for every 1000 validators.
-    Default: '1'
-    AllowedValues: [ '1', '2', '4', '8', '16' ]
-  ValidatorsMeasured:
-    Type: Number
-    Description: Number of validators, counted from the start of the fleet, that get their own metrics for term, phase and verdict. Each costs one metric, plus two in hours when it is moved or unhealthy.
-    Default: 10
-    MinValue: 0
-    MaxValue: 50
-  RunbooksUrl:
-    Type: String
-    Description: URL of your team's copy of docs/runbooks, ending in a slash. Pages, alarms and the dashboard link each problem to its runbook there.
-    Default: ''
-    AllowedPattern: '^(https://[A-Za-z0-9._~:/%-]+/)?$'
-    ConstraintDescription: empty, or an https address that ends with a slash
-  LogRetentionDays:
-    Type: Number
-    Description: Number of days that logs are kept.
-    Default: 90
-    AllowedValues: [ 14, 30, 60, 90, 180, 365, 400, 731, 1827 ]
-  CanaryValidators:
-    Type: String
-    Description: baton upgrade --canary sets this. These validators get the newest functions; all others get the alias stable. Leave it at none.
-    Default: none
-    AllowedPattern: ^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,19}$
-    ConstraintDescription: none, or up to 20 validators separated by commas
-  LegacyRequesterRights:
-    Type: String
-    Description: 'true: requesters can start failovers and alert tests directly, until you have upgraded their command lines. The cost: a requester can start a failover in any name, or as an automatic one, and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. Fencing still applies. Set it back to false afterwards.'
-    Default: 'false'
-    AllowedValues: [ 'true', 'false' ]
-  CarryToKeyArn:
-    Type: String
-    Description: While you move keys to another stack in this Region, the CustodyKeyArn of that stack (docs/operations/keys.md#leave-baton). Otherwise empty.
-    Default: ''
-    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
-    ConstraintDescription: empty or the ARN of a KMS key
-  CarryFromRoleArn:
-    Type: String
-    Description: While you move keys here from another stack, the custodian role of that stack. Otherwise empty.
-    Default: ''
-    AllowedPattern: ^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$
-    ConstraintDescription: empty or the ARN of an IAM role
+
+  # ===== Copies of the table in two more Regions =====
   ReplicaRegion1:
     Type: String
-    Description: The first of two more Regions that keep a consistent copy of the table. The copies protect only the records. Guards, functions and sealed keys use only the home Region. While it is down, nothing fails over and guards follow onControlPlaneLoss. Empty for one Region.
+    Description: The first of two more Regions that keep a consistent copy of the table. The copies protect only the records. Empty for one Region.
     Default: ''
     AllowedPattern: ^$|^[a-z]{2}(-[a-z]+){1,2}-\d$
     ConstraintDescription: empty or a Region
@@ -285,6 +225,13 @@ Parameters:
     Default: ''
     AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/([a-f0-9-]{36}|mrk-[a-f0-9]{32})$
     ConstraintDescription: empty or the ARN of a KMS key
+
+  # ===== A vantage in another Region =====
+  Mode:
+    Type: String
+    Description: 'home: deploys all of Baton. vantage: deploys only a watcher in another Region, which probes from there and starts failovers in the home stack.'
+    Default: home
+    AllowedValues: [ home, vantage ]
   VantageName:
     Type: String
     Description: Name of the watcher in this stack. Each stack needs a different name.
@@ -315,6 +262,66 @@ Parameters:
     Default: ''
     AllowedPattern: ^$|^arn:aws[a-z-]*:states:[a-z0-9-]+:\d{12}:stateMachine:[A-Za-z0-9_-]{1,80}$
     ConstraintDescription: empty or the ARN of a state machine
+
+  # ===== Upgrading and moving =====
+  CanaryValidators:
+    Type: String
+    Description: baton upgrade --canary sets this. These validators get the newest functions; all others get the alias stable. Leave it at none.
+    Default: none
+    AllowedPattern: ^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,19}$
+    ConstraintDescription: none, or up to 20 validators separated by commas
+  LegacyRequesterRights:
+    Type: String
+    Description: 'true: requesters with an old command line can start failovers directly, and so bypass the second person. Use it only during an upgrade.'
+    Default: 'false'
+    AllowedValues: [ 'true', 'false' ]
+  CarryToKeyArn:
+    Type: String
+    Description: While you move keys to another stack in this Region, the CustodyKeyArn of that stack (docs/operations/keys.md#leave-baton). Otherwise empty.
+    Default: ''
+    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
+    ConstraintDescription: empty or the ARN of a KMS key
+  CarryFromRoleArn:
+    Type: String
+    Description: While you move keys here from another stack, the custodian role of that stack. Otherwise empty.
+    Default: ''
+    AllowedPattern: ^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$
+    ConstraintDescription: empty or the ARN of an IAM role
+
+  # ===== Costs =====
+  WatchMemoryMb:
+    Type: Number
+    Description: Memory of each watcher in MB. baton doctor names the size that a fleet needs.
+    Default: 256
+    MinValue: 256
+    MaxValue: 3008
+  WatchShards:
+    Type: String
+    Description: Number of watchers that share the fleet. Each runs all the time. baton doctor names the number that a fleet needs.
+    Default: '1'
+    AllowedValues: [ '1', '2', '5', '10' ]
+  SurveyShards:
+    Type: String
+    Description: Number of surveys that share the fleet each minute. Use one for every 1000 validators.
+    Default: '1'
+    AllowedValues: [ '1', '2', '4', '8', '16' ]
+  ValidatorsMeasured:
+    Type: Number
+    Description: Number of validators, counted from the start of the fleet, that get their own metrics for term, phase and verdict.
+    Default: 10
+    MinValue: 0
+    MaxValue: 50
+  LogRetentionDays:
+    Type: Number
+    Description: Number of days that logs are kept.
+    Default: 90
+    AllowedValues: [ 14, 30, 60, 90, 180, 365, 400, 731, 1827 ]
+  RunbooksUrl:
+    Type: String
+    Description: URL of your team's copy of docs/runbooks, ending in a slash. Pages, alarms and the dashboard link each problem to its runbook there.
+    Default: ''
+    AllowedPattern: '^(https://[A-Za-z0-9._~:/%-]+/)?$'
+    ConstraintDescription: empty, or an https address that ends with a slash
 
 Rules:
   ThreeRegionsOrOne:
@@ -463,6 +470,8 @@ Globals:
     Tags: { baton: !Ref AWS::StackName }
 
 Resources:
+  # ===== Lease table =====
+  # The DynamoDB table that records which node may sign for each validator, with its KMS key and alarms.
   LeaseTable:
     Type: AWS::DynamoDB::GlobalTable
     Condition: Home
@@ -654,6 +663,8 @@ Resources:
       AlarmActions: [ !Ref Topic ]
       OKActions: [ !Ref Topic ]
 
+  # ===== Failover workflow =====
+  # The Step Functions state machine that runs every move, and the alarms for a move that ends badly.
   FailoverStateMachine:
     Type: AWS::Serverless::StateMachine
     Condition: Home
@@ -829,6 +840,8 @@ Resources:
       AlarmActions: !If [ EssentialAtHome, [ !Ref Topic ], !Ref AWS::NoValue ]
       OKActions: !If [ EssentialAtHome, [ !Ref Topic ], !Ref AWS::NoValue ]
 
+  # ===== Steps of a failover =====
+  # The functions that assess a move, ask for approval, take the term, and verify and record the result.
   AssessFunction:
     Type: AWS::Serverless::Function
     Condition: Home
@@ -1754,6 +1767,8 @@ Resources:
                 Resource: !GetAtt ConcludeLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
+  # ===== Fencing =====
+  # The functions and SSM documents that prove that the old holder cannot sign, make it a standby again, and test the fences.
   FenceDocument:
     Type: AWS::SSM::Document
     Condition: Home
@@ -2344,6 +2359,8 @@ Resources:
       TreatMissingData: breaching
       WarmUpConfiguration: { WarmUpPeriodDurationInMinutes: 15, OnlyStartEvaluatingAfterWarmUpPeriodEnds: true }
 
+  # ===== Key release =====
+  # The KMS key that seals the validators' keys, and the functions that release a key to the holder.
   CustodyKey:
     Type: AWS::KMS::Key
     Condition: Home
@@ -2966,6 +2983,8 @@ Resources:
                       lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-reinstate
           - !Ref AWS::NoValue
 
+  # ===== Watch =====
+  # The functions that probe the chains and start failovers, with their schedules and alarms.
   WatchFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -3576,6 +3595,8 @@ Resources:
       Principal: events.amazonaws.com
       SourceArn: !GetAtt AlarmRule.Arn
 
+  # ===== Survey =====
+  # The function that checks leases, guards and waiting requests every minute, and the alarms on what it finds.
   SurveyFunction:
     Type: AWS::Serverless::Function
     Condition: Home
@@ -4213,6 +4234,8 @@ Resources:
       ComparisonOperator: GreaterThanOrEqualToThreshold
       TreatMissingData: notBreaching
 
+  # ===== Drills =====
+  # The scheduled drills (with DrillsEnabled), and the alarm for a validator that has not been moved for too long.
   DrillFunction:
     Type: AWS::Serverless::Function
     Condition: HasDrills
@@ -4368,6 +4391,8 @@ Resources:
       TreatMissingData: !If [ FullMonitoring, ignore, notBreaching ]
       AlarmActions: [ !Ref Topic ]
 
+  # ===== Clean-up =====
+  # The scheduled function that revokes the KMS grants of past terms and deletes the records of old moves.
   PruneFunction:
     Type: AWS::Serverless::Function
     Condition: Home
@@ -4488,6 +4513,8 @@ Resources:
         RetryPolicy: { MaximumEventAgeInSeconds: 3600, MaximumRetryAttempts: 4 }
         DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
 
+  # ===== Self-test =====
+  # The function with which `baton doctor --self-test` tests the stack on a throwaway validator.
   SelfTestFunction:
     Type: AWS::Serverless::Function
     Condition: Home
@@ -4675,6 +4702,8 @@ Resources:
                       lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-self-test
           - !Ref AWS::NoValue
 
+  # ===== Requests and approvals =====
+  # The HTTP API, and the functions that take operators' requests and answers, identified by IAM.
   ApprovalsApi:
     Type: AWS::Serverless::HttpApi
     Condition: Home
@@ -4918,6 +4947,8 @@ Resources:
                 Resource: !GetAtt TakeRequestLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
+  # ===== Alerts =====
+  # The SNS topic for all alerts, the relay to pagers (with RelayEnabled), the test alert and the dead-letter queue.
   Topic:
     Type: AWS::SNS::Topic
     Properties:
@@ -5303,6 +5334,8 @@ Resources:
       AlarmActions: [ !Ref Topic ]
       OKActions: [ !Ref Topic ]
 
+  # ===== Slack =====
+  # The functions that post to Slack and take the answers from its buttons (with SlackEnabled).
   SlackFunction:
     Type: AWS::Serverless::Function
     Condition: HasSlack
@@ -5682,6 +5715,8 @@ Resources:
       TreatMissingData: notBreaching
       AlarmActions: [ !Ref Topic ]
 
+  # ===== Secrets =====
+  # The KMS key for the SSM parameters that hold the secrets of Slack, the relay, the power switches and the vantages.
   SecretsKey:
     Type: AWS::KMS::Key
     Condition: Home
@@ -5782,6 +5817,8 @@ Resources:
     Condition: Home
     Properties: { AliasName: !Sub 'alias/${AWS::StackName}-secrets', TargetKeyId: !Ref SecretsKey }
 
+  # ===== Scheduler =====
+  # The roles with which EventBridge Scheduler invokes functions, and the schedules that keep rarely used functions in a VPC active.
   ScheduleRole:
     Type: AWS::IAM::Role
     Properties:
@@ -5914,6 +5951,8 @@ Resources:
         Input: '{}'
         RetryPolicy: { MaximumEventAgeInSeconds: 3600, MaximumRetryAttempts: 10 }
 
+  # ===== Nodes =====
+  # The IAM policies for the nodes' roles, and the bucket from which nodes fetch their guard.
   NodePolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -6195,6 +6234,8 @@ Resources:
       PublicAccessBlockConfiguration: { BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true }
       LifecycleConfiguration: { Rules: [ { Status: Enabled, ExpirationInDays: 7 } ] }
 
+  # ===== Requesters and approvers =====
+  # The IAM policies and roles of the people who request and approve moves, and the policy for `baton doctor`.
   RequesterPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -6590,6 +6631,8 @@ Resources:
             Action: lambda:InvokeFunction
             Resource: !GetAtt SelfTestFunction.Arn
 
+  # ===== Custodian =====
+  # The IAM policies and role of the person who seals validators' keys and applies their configuration.
   CustodianPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -6812,6 +6855,8 @@ Resources:
         - !Ref DoctorPolicy
         - !If [ CarriesTo, !Ref CarryPolicy, !Ref AWS::NoValue ]
 
+  # ===== Groups of people =====
+  # The IAM groups whose members may assume the human roles, and the one role for everything (with SingleOperator).
   RequesterGroup:
     Type: AWS::IAM::Group
     Condition: HumanRoles
@@ -6907,6 +6952,8 @@ Resources:
         - !Ref DoctorPolicy
         - !If [ CarriesTo, !Ref CarryPolicy, !Ref AWS::NoValue ]
 
+  # ===== Deployer =====
+  # The IAM policies and role with which a person or a pipeline updates this stack.
   DeployerPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -7243,6 +7290,8 @@ Resources:
       PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       ManagedPolicyArns: [ !Ref DeployerPolicy, !Ref DeployerServicesPolicy ]
 
+  # ===== Alarms for the whole stack =====
+  # The alarms for failing or throttled functions, and those that combine other alarms into one page or notice.
   FunctionThrottled:
     Type: AWS::CloudWatch::Alarm
     Condition: Home
@@ -7445,6 +7494,8 @@ Resources:
       TreatMissingData: notBreaching
       AlarmActions: [ !Ref Topic ]
 
+  # ===== Dashboard =====
+  # The CloudWatch dashboard (with Monitoring=full), and the function that draws Baton's console in it.
   ConsoleFunction:
     Type: AWS::Serverless::Function
     Condition: Home

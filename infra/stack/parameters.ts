@@ -11,6 +11,7 @@ import {
   type Parameter,
 } from './helpers/parameter-types.ts';
 
+/** Keep each description short. What else the reference says is in parameter-details.ts. */
 export const parameters = {
   Mode: choice(
     'home',
@@ -20,8 +21,7 @@ export const parameters = {
   ),
   DryRun: flag(
     true,
-    'true: every failover ends after Assess and reports what it would have done. A real drill ' +
-      'needs false.',
+    'true: Baton only reports what each failover would have done. false: it moves validators.',
   ),
   ApprovalRequired: flag(
     true,
@@ -30,16 +30,12 @@ export const parameters = {
   FailoversPerHour: number(
     5,
     [1, 100],
-    'Maximum number of automatic failovers on one chain in an hour. It limits the harm when ' +
-      'several vantages have the same fault. baton breaker --lift lets the rest start. Use the ' +
-      'same value in every vantage stack.',
+    'Maximum number of automatic failovers on one chain in an hour.',
   ),
   FleetFailoversPerHour: number(
     50,
     [1, 1000],
-    'Maximum number of automatic failovers on all chains together in an hour, and never less ' +
-      'than FailoversPerHour. Set it above the number of machines that sign in one zone. Use ' +
-      'the same value in every vantage stack.',
+    'Maximum number of automatic failovers on all chains together in an hour.',
   ),
   NodeRolePrefix: matching(
     '^[A-Za-z0-9_-]{4,40}$',
@@ -53,15 +49,14 @@ export const parameters = {
       String.raw`^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$`,
       'empty, or ARNs of KMS keys, no aliases',
       'Comma-separated ARNs of the KMS signing keys of validators with custody gate ' +
-        '(docs/advanced.md#active-active-signing). With more than eight, only the tag baton-validator limits which ' +
-        'key a node may use.',
+        '(docs/advanced.md#active-active-signing).',
     ),
   ),
   AlertEmail: matching(
     String.raw`^$|^[^@\s]{1,64}@[^@\s]{1,190}$`,
     'empty or an e-mail address',
-    'E-mail address that receives all alerts. The recipient must confirm the subscription once. ' +
-      'Leave empty for none. You can add other subscribers to the topic.',
+    'E-mail address that receives all alerts, once its owner has confirmed the subscription. ' +
+      'Empty for none.',
   ),
   ApprovalWaitingSeconds: number(
     300,
@@ -94,52 +89,47 @@ export const parameters = {
   FenceTestEvery: choice(
     'rate(1 day)',
     ['rate(1 hour)', 'rate(6 hours)', 'rate(1 day)'],
-    'How often Baton tests each fence that acts on a machine. The test stops nothing. ' +
-      'The daily test runs every 22 hours, so that a failure is reported within a day. ' +
-      'FenceTestFailed fires after 26 hours without success.',
+    'How often Baton tests each fence that acts on a machine. The test stops nothing.',
   ),
   PowerSubnetIds: list(
     matching(
       '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of subnets',
-      'Comma-separated subnets from which Fence, FenceTest and Rejoin reach management controllers and ' +
-        'webhooks (docs/operations/machines.md#tls-and-network). If empty, those functions run outside any VPC.',
+      'Comma-separated subnets from which Fence, FenceTest and Rejoin reach management ' +
+        'controllers and webhooks.',
     ),
   ),
   PowerSecurityGroupIds: list(
     matching(
       '^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of security groups',
-      'Security groups of Fence, FenceTest and Rejoin. They must allow outbound traffic to the ' +
-        'controllers. They must also allow HTTPS to DynamoDB and STS, and to SSM and EC2 in the ' +
-        "nodes' Regions.",
+      'Security groups of Fence, FenceTest and Rejoin. Set them together with PowerSubnetIds.',
     ),
   ),
   VantageSubnetIds: list(
     matching(
       '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of subnets',
-      'Comma-separated subnets in which the functions that probe the chain run, for vantages with ' +
-        'private addresses (docs/reference/validators.md). If empty, they run outside any VPC.',
+      'Comma-separated subnets for the functions that probe the chain, if your vantages have ' +
+        'private addresses.',
     ),
   ),
   VantageSecurityGroupIds: list(
     matching(
       '^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of security groups',
-      'Security groups of the functions that probe. They must allow outbound traffic to the ' +
-        'vantages, and HTTPS to DynamoDB, KMS, SNS, SSM and Step Functions.',
+      'Security groups of the functions that probe. Set them together with VantageSubnetIds.',
     ),
   ),
   RelayEnabled: flag(
     false,
-    'true: alerts also go to pagers, chats or webhooks. This needs the SSM ' +
-      'parameter described in docs/guides/alerts.md. false: the stack creates no relay.',
+    'true: alerts also go to pagers, chats or webhooks. This needs the SSM parameter described ' +
+      'in docs/guides/alerts.md.',
   ),
   SingleOperator: flag(
     false,
-    'true: one person may approve their own requests, and gets one role for everything. Nobody ' +
-      'else then checks a move or an attestation (docs/guides/people.md). false: every request needs approval from a second operator.',
+    'true: one person may approve their own requests, so nobody else checks a move or an ' +
+      'attestation. false: a second operator must approve.',
   ),
   CreateHumanRoles: flag(
     true,
@@ -161,26 +151,23 @@ export const parameters = {
   ),
   SlackEnabled: flag(
     false,
-    'true: Baton posts to Slack, and approvers can approve or deny there. This needs the SSM parameter ' +
-      'described in docs/guides/alerts.md. false: the stack creates nothing for Slack.',
+    'true: Baton posts to Slack, with buttons to approve or deny. This needs the SSM parameter ' +
+      'described in docs/guides/alerts.md.',
   ),
   DrillsEnabled: flag(
     false,
-    'true: a schedule moves each validator that has policy.drill to a standby and back. ' +
-      'Drills pass the same checks as other moves. false: the stack creates no drill schedule.',
+    'true: a schedule moves each validator that has policy.drill to a standby and back.',
   ),
   Monitoring: choice(
     'full',
     ['essential', 'full'],
-    'full: all alarms and metrics, the dashboard, and traces of scheduled calls. essential: pages ' +
-      'for the same failures at a lower cost, with fewer alarms and metrics and no dashboard ' +
-      '(docs/reference/metrics.md). baton eject chooses essential for a new stack.',
+    'full: all alarms and metrics, and the dashboard with the console. essential: pages for the ' +
+      'same failures at a lower cost, without the dashboard.',
   ),
   WatchMemoryMb: number(
     256,
     [256, 3008],
-    'Memory of each watcher in MB. Watchers run all the time, and their CPU share grows with ' +
-      'memory. baton doctor names the size that a fleet needs.',
+    'Memory of each watcher in MB. baton doctor names the size that a fleet needs.',
   ),
   WatchShards: choice(
     '1',
@@ -197,8 +184,7 @@ export const parameters = {
     10,
     [0, 50],
     'Number of validators, counted from the start of the fleet, that get their own metrics for ' +
-      'term, phase and verdict. Each costs one metric, plus two in hours when it is moved or ' +
-      'unhealthy.',
+      'term, phase and verdict.',
   ),
   RunbooksUrl: matching(
     '^(https://[A-Za-z0-9._~:/%-]+/)?$',
@@ -221,10 +207,8 @@ export const parameters = {
   ),
   LegacyRequesterRights: flag(
     false,
-    'true: requesters can start failovers and alert tests directly, until you have upgraded their ' +
-      'command lines. The cost: a requester can start a failover in any name, or as an automatic one, ' +
-      'and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. ' +
-      'Fencing still applies. Set it back to false afterwards.',
+    'true: requesters with an old command line can start failovers directly, and so bypass the ' +
+      'second person. Use it only during an upgrade.',
   ),
   CarryToKeyArn: optionalKeyArn(
     'While you move keys to another stack in this Region, the CustodyKeyArn of that stack ' +
@@ -236,8 +220,7 @@ export const parameters = {
   ),
   ReplicaRegion1: optionalRegion(
     'The first of two more Regions that keep a consistent copy of the table. The copies protect ' +
-      'only the records. Guards, functions and sealed keys use only the home Region. While it is ' +
-      'down, nothing fails over and guards follow onControlPlaneLoss. Empty for one Region.',
+      'only the records. Empty for one Region.',
   ),
   ReplicaKeyArn1: optionalOwnKeyArn('KMS key in ReplicaRegion1 for the table there.'),
   ReplicaRegion2: optionalRegion(
@@ -269,10 +252,20 @@ export const parameters = {
 
 export type ParameterName = keyof typeof parameters;
 
-/** The sections in which the CloudFormation console shows the parameters. */
+/**
+ * The sections of the template, the reference and the CloudFormation console. `sam deploy --guided`
+ * shows no sections, but asks in this order.
+ */
 export const parameterGroups: Readonly<Record<string, readonly ParameterName[]>> = {
-  'What Baton may do': [
+  'Start here': [
+    'AlertEmail',
+    'SingleOperator',
+    'SlackEnabled',
+    'RelayEnabled',
+    'Monitoring',
     'DryRun',
+  ],
+  'What Baton may do': [
     'ApprovalRequired',
     'FailoversPerHour',
     'FleetFailoversPerHour',
@@ -281,8 +274,6 @@ export const parameterGroups: Readonly<Record<string, readonly ParameterName[]>>
     'DrillsEnabled',
   ],
   Alerts: [
-    'AlertEmail',
-    'RelayEnabled',
     'ApprovalWaitingSeconds',
     'DrillOverdueDays',
     'AlertTestOverdueDays',
@@ -292,14 +283,7 @@ export const parameterGroups: Readonly<Record<string, readonly ParameterName[]>>
   ],
   'Vantages in your network': ['VantageSubnetIds', 'VantageSecurityGroupIds'],
   'Power switches in your network': ['PowerSubnetIds', 'PowerSecurityGroupIds'],
-  People: [
-    'SingleOperator',
-    'CreateHumanRoles',
-    'PipelineRoleArn',
-    'PermissionsBoundaryArn',
-    'ApprovalsPerSecond',
-    'SlackEnabled',
-  ],
+  People: ['CreateHumanRoles', 'PipelineRoleArn', 'PermissionsBoundaryArn', 'ApprovalsPerSecond'],
   'Copies of the table in two more Regions': [
     'ReplicaRegion1',
     'ReplicaKeyArn1',
@@ -321,7 +305,6 @@ export const parameterGroups: Readonly<Record<string, readonly ParameterName[]>>
     'CarryFromRoleArn',
   ],
   Costs: [
-    'Monitoring',
     'WatchMemoryMb',
     'WatchShards',
     'SurveyShards',

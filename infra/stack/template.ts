@@ -2,31 +2,11 @@ import { conditions, rules } from './conditions.ts';
 import { globals } from './globals.ts';
 import type { Resource, Resources } from './helpers/cloudformation.ts';
 import type { LogicalId } from './helpers/logical-ids.ts';
-import { toYaml } from './helpers/to-yaml.ts';
+import { toYaml, type Comment } from './helpers/to-yaml.ts';
 import { outputs } from './outputs.ts';
 import { parameterGroups, parameters } from './parameters.ts';
-import { alerts } from './resources/alerts.ts';
-import { approvals } from './resources/approvals.ts';
-import { custodian } from './resources/custodian.ts';
-import { dashboard } from './resources/dashboard.ts';
-import { deployer } from './resources/deployer.ts';
-import { drills } from './resources/drills.ts';
-import { failoverSteps } from './resources/failover-steps.ts';
-import { fencing } from './resources/fencing.ts';
-import { keyRelease } from './resources/key-release.ts';
-import { nodes } from './resources/nodes.ts';
-import { operators } from './resources/operators.ts';
-import { people } from './resources/people.ts';
-import { prune } from './resources/prune.ts';
-import { schedulerRoles } from './resources/scheduler-roles.ts';
-import { secrets } from './resources/secrets.ts';
-import { selfTest } from './resources/self-test.ts';
-import { slack } from './resources/slack.ts';
-import { stackAlarms } from './resources/stack-alarms.ts';
-import { survey } from './resources/survey.ts';
-import { table } from './resources/table.ts';
-import { watch, watchMappings } from './resources/watch.ts';
-import { workflow } from './resources/workflow.ts';
+import { resourceGroups } from './resource-groups.ts';
+import { watchMappings } from './resources/watch.ts';
 
 type Ids<Group> = Group extends Resources ? keyof Group : never;
 
@@ -42,29 +22,12 @@ export const mergeResources = <Groups extends readonly Resources[]>(
   return merged;
 };
 
-const resources = mergeResources(
-  table,
-  workflow,
-  failoverSteps,
-  fencing,
-  keyRelease,
-  watch,
-  survey,
-  drills,
-  prune,
-  selfTest,
-  approvals,
-  alerts,
-  slack,
-  secrets,
-  schedulerRoles,
-  nodes,
-  operators,
-  custodian,
-  people,
-  deployer,
-  stackAlarms,
-  dashboard,
+const resources = mergeResources(...resourceGroups.map((group) => group.resources));
+
+const orderedParameters = Object.fromEntries(
+  Object.values(parameterGroups)
+    .flat()
+    .map((name) => [name, parameters[name]]),
 );
 
 const template = {
@@ -82,7 +45,7 @@ const template = {
       })),
     },
   },
-  Parameters: parameters,
+  Parameters: orderedParameters,
   Rules: rules,
   Mappings: watchMappings,
   Conditions: conditions,
@@ -91,8 +54,28 @@ const template = {
   Outputs: outputs,
 };
 
+const formatHeading = (title: string): string => `===== ${title} =====`;
+
+const comments: Comment[] = [
+  {
+    path: ['Parameters'],
+    lines: [
+      'Every parameter has a default, and most stacks change only those under "Start here".',
+      'docs/reference/parameters.md says more about each.',
+    ],
+  },
+  ...Object.entries(parameterGroups).map(([title, names]) => ({
+    path: ['Parameters', ...names.slice(0, 1)],
+    lines: [formatHeading(title)],
+  })),
+  ...resourceGroups.map((group) => ({
+    path: ['Resources', ...Object.keys(group.resources).slice(0, 1)],
+    lines: [formatHeading(group.title), group.summary],
+  })),
+];
+
 const header =
   '# Generated from infra/stack. Do not edit: change the source and run `npm run template`.\n';
 
 /** The text of template.yaml. */
-export const renderTemplate = (): string => header + toYaml(template);
+export const renderTemplate = (): string => header + toYaml(template, comments);

@@ -55,11 +55,27 @@ const separateKeys = (map: unknown): void => {
   for (const { key } of map.items.slice(1)) if (isScalar(key)) key.spaceBefore = true;
 };
 
+export interface Comment {
+  /** The keys that lead to the entry above which the comment stands. */
+  readonly path: readonly string[];
+  readonly lines: readonly string[];
+}
+
+const addComment = (document: Document, { path, lines }: Comment): void => {
+  const map = document.getIn(path.slice(0, -1));
+  const keys = isMap(map) ? map.items.map(({ key }) => key).filter(isScalar) : [];
+  const key = keys.find(({ value }) => value === path.at(-1));
+  if (!key) throw new Error(`a comment is for ${path.join('.')}, which the template lacks`);
+  key.commentBefore = lines.map((line) => ` ${line}`).join('\n');
+  key.spaceBefore = key !== keys[0];
+};
+
 /** Formats a template without aliases, which CloudFormation does not support. */
-export const toYaml = (template: Properties): string => {
+export const toYaml = (template: Properties, comments: readonly Comment[] = []): string => {
   // CloudFormation reads YAML 1.1, where an unquoted OFF is a boolean and 2012-10-17 is a date.
   const document = new Document(toMap(template), { compat: 'yaml-1.1' });
   separateKeys(document.contents);
   separateKeys(document.get('Resources'));
+  for (const comment of comments) addComment(document, comment);
   return document.toString({ lineWidth: 0, singleQuote: true });
 };

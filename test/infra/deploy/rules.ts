@@ -286,6 +286,28 @@ const described: Rule = (template) => [
     .map(([name]) => finding('OutputUndescribed', `Outputs.${name}`, 'give a Description')),
 ];
 
+const maxEntries = { Parameters: 200, Mappings: 200, Resources: 500, Outputs: 200 };
+const maxDescriptionBytes = { Template: 1_024, Parameters: 4_000, Outputs: 1_024 };
+
+/** CloudFormation's quotas for a template. */
+const withinQuotas: Rule = (template) => {
+  const checkDescription = (at: string, owner: unknown, maxBytes: number): Finding[] =>
+    Buffer.byteLength(String(treeAt(owner)['Description'])) > maxBytes
+      ? [finding('DescriptionTooLong', at, `CloudFormation allows ${maxBytes} bytes`)]
+      : [];
+  return [
+    ...Object.entries(maxEntries)
+      .filter(([section, max]) => Object.keys(treeAt(template, section)).length > max)
+      .map(([section, max]) => finding('TooMany', section, `CloudFormation allows ${max}`)),
+    ...checkDescription('Template', template, maxDescriptionBytes.Template),
+    ...(['Parameters', 'Outputs'] as const).flatMap((section) =>
+      Object.entries(treeAt(template, section)).flatMap(([name, entry]) =>
+        checkDescription(`${section}.${name}`, entry, maxDescriptionBytes[section]),
+      ),
+    ),
+  ];
+};
+
 const rules: readonly Rule[] = [
   functionUrl,
   noAuth,
@@ -299,6 +321,7 @@ const rules: readonly Rule[] = [
   lockable,
   safeDefaults,
   described,
+  withinQuotas,
 ];
 
 export const ruleFindings = (template: Tree): Finding[] => rules.flatMap((rule) => rule(template));

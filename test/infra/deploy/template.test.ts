@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { loadTemplate } from '../../../local/template/index.ts';
@@ -266,6 +267,27 @@ describe('a broken rule is detected', () => {
       undefined,
       ['OutputUndescribed Outputs.TopicArn'],
     ],
+    ['a long description', 'Description', 'x'.repeat(1_025), ['DescriptionTooLong Template']],
+    [
+      'a long description of a parameter',
+      'Parameters/Mode/Description',
+      'x'.repeat(4_001),
+      ['DescriptionTooLong Parameters.Mode'],
+    ],
+    [
+      'a long description of an output',
+      'Outputs/TopicArn/Description',
+      'x'.repeat(1_025),
+      ['DescriptionTooLong Outputs.TopicArn'],
+    ],
+    [
+      'too many outputs',
+      'Outputs',
+      Object.fromEntries(
+        Array.from({ length: 201 }, (_, index) => [`Output${index}`, { Description: 'x' }]),
+      ),
+      ['TooMany Outputs'],
+    ],
   ])('%s', (_, path, value, codes) => {
     expect(listCodes(ruleFindings(changed(path, value)))).toEqual(codes);
   });
@@ -279,6 +301,10 @@ describe('a broken rule is detected', () => {
     });
     expect(listCodes(ruleFindings(tree))).toEqual(['SecretInline Parameters.Hook']);
   });
+});
+
+test('the template fits into the 1 MB that CloudFormation reads from S3', () => {
+  expect(statSync(join(root, 'template.yaml')).size).toBeLessThan(1_000_000);
 });
 
 describe('a missing file is detected', () => {

@@ -7,6 +7,7 @@ import { timing } from '../../../core/safety/timing.ts';
 import { guardConfig } from '../../../guard/config/config.ts';
 import type { Parameter } from '../../../infra/stack/helpers/parameter-types.ts';
 import { outputs } from '../../../infra/stack/outputs.ts';
+import { explainParameter } from '../../../infra/stack/parameter-details.ts';
 import { parameterGroups, parameters } from '../../../infra/stack/parameters.ts';
 import { clientTests } from '../../system/clients/client-tests.ts';
 import { describeResult, formatTable as formatVersions } from '../../system/clients/table.ts';
@@ -130,7 +131,7 @@ const renderParametersPage = (page: string): string => {
       formatValue(name),
       formatValue(parameters[name].Default),
       formatAllowed(parameters[name]),
-      linkPages(parameters[name].Description),
+      linkPages(explainParameter(name)),
     ]);
     return `## ${title}\n\n${formatTable(['Parameter', 'Default', 'Allowed', 'Meaning'], rows)}`;
   });
