@@ -25,7 +25,7 @@ validators:
           uuid: 38947555-7742-3448-3784-823347823834
           parameter: birch   # names the SSM parameter /STACK/power/birch, which holds the secret
         url: http://10.0.2.10:26657
-    vantages:                # at least two RPC endpoints that observe the chain, independent of the nodes above
+    vantages:                # two RPC endpoints that observe the chain, or better three, independent of the nodes above
       - {name: public, url: 'https://cosmos-rpc.example.com'}
       - name: provider       # a private address needs the stack parameter VantageSubnetIds
         url: https://cosmos.provider.example.net
