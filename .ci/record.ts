@@ -56,8 +56,7 @@ export const updateRecord = (root: string, entry: PartRecord, parts: readonly st
 };
 
 /** The manual's tables of tested clients show the results of these parts. */
-export const isClientPart = (part: string): boolean =>
-  part === 'versions' || part.startsWith('life-');
+export const isClientPart = (part: string): boolean => part.startsWith('life-');
 
 /** Only these lines are an input, or the tests of the manual would outdate their own result. */
 export const selectClientLines = (text: string): string =>

@@ -22,12 +22,8 @@ export const replaceSection = (text: string, name: string, section: string): str
     : `${text.slice(0, from)}${block}${text.slice(to + close.length)}`;
 };
 
-export const writeSection = (
-  name: string,
-  section: string,
-  file = 'docs/contributing/benchmarks.md',
-): void => {
-  const page = join(root, file);
+export const writeSection = (name: string, section: string): void => {
+  const page = join(root, 'docs/contributing/benchmarks.md');
   writeFileSync(
     page,
     replaceSection(existsSync(page) ? readFileSync(page, 'utf8') : title, name, section),

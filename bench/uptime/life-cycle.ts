@@ -12,7 +12,7 @@ import type { StepName } from '../../test/support/life-cycle/steps.ts';
 import { writeSection } from '../page.ts';
 import { toTable } from './report.ts';
 
-/** `--life-cycle`: the README's table of what the main events cost on each chain. */
+/** `--life-cycle`: what the main events cost on each chain. `npm run schema` copies two columns to the README. */
 
 const chains: Readonly<Record<string, DriverModel>> = {
   Cosmos: models.cometbft,
@@ -87,9 +87,6 @@ export const measureLifeCycles = async (options: {
   const table = toTable(['Missed duties', ...titles], rows);
   console.log(`${table}\n${JSON.stringify({ violations })}`);
   if (violations.length > 0) return exitCodes.signedTwice;
-  if (options.write) {
-    writeSection('uptime-life-cycle', `${table}\n\n*${options.caption}*`);
-    writeSection('uptime-life-cycle', table, 'README.md');
-  }
+  if (options.write) writeSection('uptime-life-cycle', `${table}\n\n*${options.caption}*`);
   return exitCodes.done;
 };

@@ -24,7 +24,7 @@ const usage = `Measures the seconds without a signature, with Baton and without 
 
   --driver NAMES   measure other chains than CometBFT, on one thread: all, or names with commas
   --rented         measure rented servers, with each provider's switch and with none, on one thread
-  --life-cycle     measure the README's table: a hand-over, a move and two failovers on each chain
+  --life-cycle     measure a hand-over, a move and two failovers on each chain
   --only PATTERNS  events by id, separated by commas; * matches any text
   --quick          only a few important events
   --list           print the ids, and run nothing

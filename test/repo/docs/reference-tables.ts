@@ -1,4 +1,6 @@
 import * as z from 'zod';
+import { Tree } from '../../../.ci/inputs.ts';
+import { allParts } from '../../../.ci/parts.ts';
 import { readRecord } from '../../../.ci/record.ts';
 import { replaceSection } from '../../../bench/page.ts';
 import { registry } from '../../../chains/registries/chains.ts';
@@ -9,10 +11,8 @@ import type { Parameter } from '../../../infra/stack/helpers/parameter-types.ts'
 import { outputs } from '../../../infra/stack/outputs.ts';
 import { explainParameter } from '../../../infra/stack/parameter-details.ts';
 import { parameterGroups, parameters } from '../../../infra/stack/parameters.ts';
-import { clientTests } from '../../system/clients/client-tests.ts';
-import { describeResult, formatTable as formatVersions } from '../../system/clients/table.ts';
 import { read, root } from './extract-commands.ts';
-import { listSupportedChains } from './supported-chains.ts';
+import { listChains, listSupportedChains } from './supported-chains.ts';
 
 /** Renders the reference's tables of defaults and limits from the schemas that enforce them. */
 
@@ -71,19 +71,21 @@ export const fillFieldTable = (page: string, name: string, schema: z.ZodType): s
   return replaceSection(page, name, formatTable(['Field', 'Default', 'Allowed', 'Meaning'], rows));
 };
 
-const fillChains = (page: string, docsFolder: string): string => {
-  const header = ['Chain', 'Set-ups', 'State'];
-  return replaceSection(
-    page,
-    'chains',
-    formatTable(header, listSupportedChains(docsFolder, readRecord(root))),
-  );
-};
+const fillChains = (page: string, [header = [], ...rows]: readonly string[][]): string =>
+  replaceSection(page, 'chains', formatTable(header, rows));
+
+const renderReadme = (page: string): string =>
+  fillChains(page, listChains(readRecord(root), read('docs/contributing/benchmarks.md')));
 
 const renderClientsPage = (page: string): string => {
-  const entry = readRecord(root).get('versions');
-  const results = new Map(clientTests.map((row) => [row, describeResult(row, entry)]));
-  return replaceSection(fillChains(page, '../'), 'clients', formatVersions(results).trimEnd());
+  const record = readRecord(root);
+  const tree = new Tree(root);
+  const isCurrent = (name: string): boolean =>
+    allParts.some(
+      (part) => part.name === name && record.get(name)?.inputs === tree.hashInputs(part),
+    );
+  const header = ['Chain', 'Set-up', 'State', 'The code since that run'];
+  return fillChains(page, [header, ...listSupportedChains('../', record, isCurrent)]);
 };
 
 const renderChainDefaults = (): string => {
@@ -149,7 +151,7 @@ export const renderReferencePages = (): [string, string][] =>
     'docs/reference/validators.md': renderValidatorsPage,
     'docs/reference/chains.md': renderChainsPage,
     'docs/reference/guard-file.md': (page: string) => fillFieldTable(page, 'guard', guardConfig),
-    'README.md': (page: string) => fillChains(page, 'docs/'),
+    'README.md': renderReadme,
     'docs/reference/clients.md': renderClientsPage,
     'docs/reference/parameters.md': renderParametersPage,
   }).map(([file, render]) => [file, render(read(file))]);

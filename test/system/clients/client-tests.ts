@@ -21,7 +21,7 @@ import { lightningChecks } from './lightning.ts';
 import { isAgaveBuilt, testValidator } from './solana-build.ts';
 import { agave, solanaChecks } from './solana.ts';
 
-/** Each client that Baton is tested with, and how: the rows of docs/reference/clients.md. */
+/** Each client that Baton is tested with, and how. */
 
 export interface ClientTestOptions {
   readonly say: (line: string) => void;

@@ -1,15 +1,12 @@
 import { expect, test } from 'vitest';
 import { testedClients } from '../../../chains/registries/tested-clients.ts';
+import { read } from '../../repo/docs/extract-commands.ts';
 import { clientTests } from './client-tests.ts';
-import { describeResult, formatName } from './table.ts';
 
-test('a new version has no pass until it has run', () => {
-  const known = clientTests[0] ?? expect.unreachable();
-  const clients = [formatName(known)];
-  const entry = { part: '', inputs: '', commit: '0123abcd', clients, result: 'passed', seconds: 1 };
-  expect(describeResult(known, entry)).toMatch(/^passed.*0123abcd/);
-  expect(describeResult({ ...known, version: 'v9.9.9' }, entry)).not.toMatch(/^passed/);
-  expect(describeResult(known, undefined)).not.toMatch(/^passed/);
+test('the reference names each version', () => {
+  const page = read('docs/reference/clients.md');
+  const versions = clientTests.map(({ version }) => version.replace(/^v/, ''));
+  expect(versions.filter((version) => !page.includes(version))).toEqual([]);
 });
 
 test('baton doctor lists as tested exactly the clients of the table', () => {
