@@ -23,26 +23,27 @@ export const maintenanceAlarms: readonly string[] = [
 export const choreAlarms: readonly string[] = ['DrillOverdue', 'AlertDeliveryUntested'];
 
 /** Every alarm that the template can create, without the stack's prefix. Each has a runbook. */
-export const alarmNames: readonly string[] = [
-  ...validatorAlarms,
-  ...maintenanceAlarms,
-  ...choreAlarms,
-  'DeadLetters',
-  'DutyHealthCritical',
-  'DutyHealthSilent',
-  'FleetNeedsCare',
-  'FleetPaused',
-  'FunctionFailing',
-  'FunctionThrottled',
-  'MaintenanceDue',
-  'SlackFailing',
-  'SurveySilent',
-  'TableThrottled',
-  'TableUnsafe',
-  'TwoSignersSuspected',
-  'ValidatorNeedsHuman',
-  'WatcherSilent',
-].sort();
+export const listAlarmNames = (): string[] =>
+  [
+    ...validatorAlarms,
+    ...maintenanceAlarms,
+    ...choreAlarms,
+    'DeadLetters',
+    'DutyHealthCritical',
+    'DutyHealthSilent',
+    'FleetNeedsCare',
+    'FleetPaused',
+    'FunctionFailing',
+    'FunctionThrottled',
+    'MaintenanceDue',
+    'SlackFailing',
+    'SurveySilent',
+    'TableThrottled',
+    'TableUnsafe',
+    'TwoSignersSuspected',
+    'ValidatorNeedsHuman',
+    'WatcherSilent',
+  ].sort();
 
 /** The alarms that a stack lacks, by the value of its parameter Monitoring. */
 export const omittedAlarms: Readonly<Record<'essential' | 'full', readonly string[]>> = {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { alarmNames } from '../../../core/fleet/alarms.ts';
+import { listAlarmNames } from '../../../core/fleet/alarms.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { homeWith, listAlarms } from '../../../test/infra/alarms/stack.ts';
 import { amber, birch, cedar, makeConfig } from '../../../test/support/core.ts';
@@ -178,7 +178,7 @@ describe('the alarms of the template', () => {
     const names = ['essential', 'full']
       .flatMap((setting) => deployed(setting, 'true'))
       .map(({ name }) => name.replace('baton-', ''));
-    expect(alarmNames).toEqual([...new Set(names)].sort());
+    expect(listAlarmNames()).toEqual([...new Set(names)].sort());
   });
   test.each(['essential', 'full'])('pass with %s monitoring, unless one is missing', (setting) => {
     const alarms = deployed(setting);

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { alarmNames, omittedAlarms, validatorAlarms } from '../../../core/fleet/alarms.ts';
+import { listAlarmNames, omittedAlarms, validatorAlarms } from '../../../core/fleet/alarms.ts';
 import { pluralize } from '../../../core/format.ts';
 import { formatSiteHint } from '../../../core/config/site.ts';
 import { parseSlackUser } from '../../../core/config/slack-names.ts';
@@ -127,7 +127,7 @@ const listOmittedAlarms = (found: readonly AlarmFacts[], stack: string): readonl
 const checkAlarmsEnabled = ({ alarms, stack }: StackFacts, nowMs: EpochMs): Diagnosis =>
   checkObserved(alarms, permissionHint, (found) => {
     const omitted = listOmittedAlarms(found, stack);
-    const missing = alarmNames.filter(
+    const missing = listAlarmNames().filter(
       (name) =>
         !omitted.includes(name) && !found.some((alarm) => alarm.name === `${stack}-${name}`),
     );
@@ -164,7 +164,7 @@ const checkAlarms = (facts: StackFacts, nowMs: EpochMs): Diagnosis => {
   const firing = observedValue(facts.alarms)?.filter(({ state }) => state === 'ALARM') ?? [];
   if (firing.length === 0) return enabled;
   const sentence = `Firing now: ${joinNames(firing)}.`;
-  const runbooks = alarmNames.filter((name) =>
+  const runbooks = listAlarmNames().filter((name) =>
     firing.some((alarm) => alarm.name === `${facts.stack}-${name}`),
   );
   const next =

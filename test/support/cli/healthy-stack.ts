@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { alarmNames } from '../../../core/fleet/alarms.ts';
+import { listAlarmNames } from '../../../core/fleet/alarms.ts';
 import type { StackReader } from '../../../cli/operations/stack/stack-reader.ts';
 
 /** A `StackReader` for a healthy stack and healthy machines. */
@@ -22,7 +22,7 @@ export const createHealthyStack = (): StackReader => ({
   concurrency: async () => 1_000,
   keyState: async () => 'Enabled',
   alarms: async () =>
-    alarmNames.map((name) => ({
+    listAlarmNames().map((name) => ({
       name: `baton-${name}`,
       state: 'OK',
       actionsEnabled: true,
