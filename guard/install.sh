@@ -308,8 +308,8 @@ read_kind() { # RELEASE
 }
 
 require_unmasked() {
-  # A fence masks the guard too.
-  if [ "$(show "$unit" LoadState):$(show "$guard" LoadState)" = masked:not-found ]; then
+  # A fence masks the guard too. Its unit is a template, which a neighbour's guard may have kept.
+  if [ "$(show "$unit" LoadState)" = masked ] && [ "$(show "$guard" LoadState)" != masked ] && [ ! -L "$home/current" ]; then
     fail "$unit is masked, as it is after the removal of a guard. To use this machine again, see docs/operations/keys.md#reuse-a-machine" 4
   fi
   for entry in "$unit" "$guard"; do

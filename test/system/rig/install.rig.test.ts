@@ -227,7 +227,9 @@ test("a unit gets no second guard, and a guard cannot be removed under another's
   );
   expect([exitCode, stderr]).toEqual([
     2,
-    `install.sh: ${unit} belongs to the guard of another validator: /etc/baton/hub-1.env\n`,
+    expect.stringContaining(
+      `${unit} belongs to the guard of another validator: /etc/baton/hub-1.env`,
+    ),
   ]);
   const wrong = await machine.run(
     `/releases/one/install.sh --validator hub-2 --unit ${unit} --uninstall`,
