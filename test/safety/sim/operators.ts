@@ -1,3 +1,7 @@
+import type { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
+import { FenceTester } from '../../../adapters/aws/fencing/fence-tester.ts';
+import { KmsKeys } from '../../../adapters/aws/kms/kms-key.ts';
+import { StackSecrets } from '../../../adapters/aws/secrets/secrets.ts';
 import { createRecords } from '../../../adapters/aws/stores/records.ts';
 import { submitDecision } from '../../../cli/operations/move/decision.ts';
 import { readmit } from '../../../cli/commands/readmit/readmit.ts';
@@ -29,7 +33,8 @@ import { followRequest, type Attester } from './attester.ts';
 import { createClients, type Services } from './cloud/clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './node/guard-run.ts';
-import { stateMachine, topic, type Lambda } from './cloud/lambda.ts';
+import { stateMachine, topic } from './cloud/lambda.ts';
+import { createSimStackReader, type StackState } from './cloud/stack-reader.ts';
 import type { Table } from './cloud/table.ts';
 import { Proc } from './node/proc.ts';
 import type { ApproverKind, Setup } from './setup.ts';
@@ -41,7 +46,6 @@ import type { Faults } from './faults/faults.ts';
 import type { InvariantChecker } from './checks/checker.ts';
 import type { Machine } from './node/machine.ts';
 import type { Prng } from './prng.ts';
-import type { Scheduler } from './scheduler.ts';
 import { createRequestClient } from '../../support/cli/request-client.ts';
 import { listLines } from '../../../cli/io/output.ts';
 
@@ -104,17 +108,14 @@ export const createRequestsAs = (
 };
 
 /** The part of the world that operators see and act on. */
-interface OperatorWorld {
-  readonly scheduler: Scheduler;
+interface OperatorWorld extends StackState {
   readonly random: Prng;
   readonly wire: Wire;
   readonly services: Services;
   readonly table: Pick<Table, 'items'>;
   readonly chain: Chain;
   readonly otherChain?: Pick<Chain, 'getProbes'> | undefined;
-  readonly lambda: Lambda;
   readonly faults: Faults;
-  readonly keyId: string;
   readonly checker: Pick<InvariantChecker, 'onOutput'>;
   readonly machines: ReadonlyMap<string, Machine>;
   /** Set if there may be several. `machines` are then only the first one's. */
@@ -146,10 +147,12 @@ export class Operators {
     const clients = createClients(wire, services, caller);
     const starter = createClients(wire, services, { ...caller, actor: 'TakeRequest' });
     const table = { client: clients.dynamo, table: tableName };
+    const stackReader = createSimStackReader(this.#world, clients, proc);
+    const { clock } = proc;
     return {
       table,
       lease: new LeaseStore(table),
-      stackReader: {} as Context['stackReader'],
+      stackReader,
       records: createRecords(table),
       limits: new LimitRecords(table),
       arbiter: new ArbiterStore(table),
@@ -158,22 +161,22 @@ export class Operators {
       answers: { submit: (request) => this.#submit(proc, by, request) },
       alertTests: new AlertTests(table),
       fenceTests: new FenceTests(table),
-      fenceTester: {
-        run: () =>
-          Promise.reject(
-            new BatonError(
-              'CommandFailed',
-              'the FenceTest function is not available in this context',
-              { fix: 'baton doctor' },
-            ),
-          ),
-      },
+      fenceTester: new FenceTester({
+        client: this.#createInvoker(proc, 'FenceTest'),
+        clock,
+        name: `${stackReader.stack}-fence-test`,
+      }),
       tableCheck: new TableCheck(table),
-      requests: createRequestsAs(starter, by, proc.clock),
-      secrets: {} as Context['secrets'],
+      requests: createRequestsAs(starter, by, clock),
+      secrets: new StackSecrets({
+        ssm: clients.ssm,
+        kms: clients.kms,
+        stack: stackReader.stack,
+        clock,
+      }),
       chains: (otherChain ?? chain).getProbes(caller),
       keys: new Keys({ client: clients.kms, keyId }),
-      kmsKeys: {} as Context['kmsKeys'],
+      kmsKeys: new KmsKeys({ clientFor: () => clients.kms }),
       // Scenarios also start executions under names and causes that no request may have.
       workflow: Object.assign(new Workflow({ client: clients.sfn, stateMachine }), {
         start: ((...args) =>
@@ -181,7 +184,7 @@ export class Operators {
             ...args,
           )) satisfies Workflow['start'],
       }),
-      clock: proc.clock,
+      clock,
       output: { progress: () => undefined } as unknown as Context['output'],
       whoAmI: async () => by,
       confirm: async () => true,
@@ -191,6 +194,17 @@ export class Operators {
       },
       interrupted: () => new AbortController().signal,
     };
+  }
+
+  /** Lambda's Invoke. The response is delivered to the operator's own process. */
+  #createInvoker(proc: Proc, name: string): LambdaClient {
+    const send = async ({ input }: InvokeCommand): Promise<object> => {
+      const payload: unknown = JSON.parse((input.Payload as Buffer).toString());
+      const reply = await this.#world.lambda.invoke(name, payload, undefined);
+      await new Promise<void>((resolve) => proc.deliver(resolve));
+      return reply.ok ? {} : { FunctionError: 'Unhandled', Payload: Buffer.from(reply.cause) };
+    };
+    return { send } as unknown as LambdaClient;
   }
 
   /**

@@ -111,6 +111,7 @@ export class SimEc2 {
     const power = machine.powerAt(Math.max(staleMs, lagMs));
     return {
       ...machine.host.launched,
+      tag: 'baton',
       stops: machine.host.powerHistory.filter(({ state }) => state === 'stopping').length,
       state: toState(power),
       hibernates: this.canHibernate(machine.id),

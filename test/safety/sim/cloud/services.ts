@@ -34,5 +34,5 @@ export const createServices = (world: World, kms: LocalKms, ssm: SimSsm): Servic
     return world.states.serve(action, input, staleMs);
   },
   iam: (action, input) => world.iam.serve(action, input),
-  sns: (_action, input) => world.topic.publish(input),
+  sns: (action, input) => world.topic.serve(action, input),
 });

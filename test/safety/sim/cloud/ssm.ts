@@ -1,3 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { root } from '../../../../adapters/os/installation.ts';
 import { ServiceError } from '../../../../local/aws/server.ts';
 import { CommandLog, type SentCommand } from '../../../../local/aws/ssm-commands.ts';
 import type { Input } from './clients.ts';
@@ -23,6 +27,16 @@ const runLimitMs = 60_000;
 const lateMs = 8_000;
 const againMs = 5_000;
 const faultChance = 0.04;
+
+const documents = new Map<string, string>();
+
+/** The stack has the documents of this version. */
+const readDocument = (name: string): string => {
+  const file = join(root, 'infra', 'documents', `${name.replace('baton-', '')}.yaml`);
+  const content = documents.get(name) ?? JSON.stringify(parse(readFileSync(file, 'utf8')));
+  documents.set(name, content);
+  return content;
+};
 
 /**
  * Draws a fault for one command in five. It uses a separate random source, so that the rest of the
@@ -64,7 +78,27 @@ export class SimSsm {
     if (action === 'SendCommand') return this.#send(input);
     if (action === 'ListCommands') return this.#commands.list(input, staleMs);
     if (action === 'GetCommandInvocation') return this.#commands.getInvocation(input, staleMs);
+    if (action === 'DescribeInstanceInformation') return this.#describeAgents(input);
+    if (action === 'GetDocument') return { Content: readDocument(String(input['Name'])) };
+    // The functions get their secrets from the simulator.
+    if (action === 'DescribeParameters') return { Parameters: [] };
     throw new ServiceError('UnknownOperationException', `ssm:${action} is not served here`);
+  }
+
+  #isOnline(machine: Machine): boolean {
+    return machine.reachable && !this.deadAgents.has(machine.id);
+  }
+
+  #describeAgents(input: Input): unknown {
+    const ids = (input['Filters'] as { Values: string[] }[]).flatMap(({ Values }) => Values);
+    return {
+      InstanceInformationList: ids
+        .flatMap((id) => this.#machines.get(id) ?? [])
+        .map((machine) => ({
+          InstanceId: machine.id,
+          PingStatus: this.#isOnline(machine) ? 'Online' : 'ConnectionLost',
+        })),
+    };
   }
 
   #send(input: Input): unknown {
@@ -114,7 +148,7 @@ export class SimSsm {
     };
     const deliver = (): void => {
       if (scheduler.nowMs - command.sentMs > deliveryMs) commands.end(command, 'DeliveryTimedOut');
-      else if (machine.reachable && !this.deadAgents.has(machine.id)) accept();
+      else if (this.#isOnline(machine)) accept();
       else scheduler.after(retryMs, 'ssm delivery', deliver);
     };
     if (fault === 'twice') scheduler.after(againMs, 'ssm agent, once more', runUnreported);

@@ -1,5 +1,6 @@
 import { listOpenPages, type TopicMessage } from '../../../support/pages.ts';
 import type { Input } from './clients.ts';
+import { topic } from './lambda.ts';
 import type { SimValidator } from '../node/validator.ts';
 import { alertingEnds } from './workflow.ts';
 import type { World } from '../world.ts';
@@ -36,6 +37,12 @@ export class SimTopic {
     this.#world.log(`People are told: ${subject}.`);
     this.#checkRate();
     return { MessageId: '1' };
+  }
+
+  serve(action: string, input: Input): unknown {
+    if (action !== 'ListSubscriptionsByTopic') return this.publish(input);
+    const SubscriptionArn = this.#isSuspended ? 'PendingConfirmation' : `${topic}:email`;
+    return { Subscriptions: [{ Protocol: 'email', SubscriptionArn }] };
   }
 
   #checkRate(): void {

@@ -47,8 +47,7 @@ export const startCommand = (
   };
   const base = world.operators.createContext(by, proc);
   world.log(`$ ${text}`);
-  const stackReader = { ...base.stackReader, parameters: async () => ({}) };
-  void run({ ...base, stackReader, output: { ...base.output, progress: print } })
+  void run({ ...base, output: { ...base.output, progress: print } })
     .then(
       ({ json, exitCode = 0, ...printed }) => {
         print(listLines(printed).join('\n'));

@@ -111,7 +111,7 @@ export class Stack {
       ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
       ec2: (action, input, _caller, staleMs) => ec2.serve(action, input, staleMs),
       sfn: (action, input, _caller, staleMs) => this.states.serve(action, input, staleMs),
-      sns: (_action, input) => this.topic.publish(input),
+      sns: (action, input) => this.topic.serve(action, input),
     };
     this.#services = services;
     const parts = { scheduler, random, wire, chain, keyId };
@@ -143,6 +143,7 @@ export class Stack {
       lambda,
       faults,
       machines,
+      stoppedSchedules: new Set(),
       log: logWithName,
       checker: { onOutput: () => undefined },
       scenario: { attests: !isUnattended, answerers: isUnattended ? [] : ['honest'] },
