@@ -60,10 +60,10 @@ export const rentServers = (
   const provider = new FakeProvider(kind, nowMs);
   world.lambda.provider = provider;
   noteFirstGuards(world);
-  for (const node of world.config.nodes) {
+  for (const machine of world.machines.values()) {
+    const { node } = machine.options;
     const power = getPowerConfig(node);
     if (!isProviderPower(power)) throw new Error(`${node.name} has no provider's switch`);
-    const machine = world.machine(node.id);
     const server = new RentedServer(power, {
       nowMs,
       after: (lengthMs, action) => scheduler.after(lengthMs, 'provider', action),

@@ -1,7 +1,7 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../adapters/aws/stores/items.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
-import type { ValidatorConfig } from '../../../core/config/config.ts';
+import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../../local/asl/tokens.ts';
@@ -80,6 +80,8 @@ export interface Scenario extends Setup {
 export interface OtherChain extends Enrolment, Pick<Chain, 'getProbes'> {
   /** The table begins empty, and a custodian types the commands. */
   readonly isNew: boolean;
+  /** Machines that the configuration does not list. */
+  readonly spares: readonly NodeConfig[];
   createMachine(options: MachineOptions): Machine;
 }
 
@@ -269,7 +271,7 @@ export class World {
   }
 
   #install(entry: SimValidator): void {
-    for (const node of entry.config.nodes) {
+    for (const node of [...entry.config.nodes, ...(this.otherChain?.spares ?? [])]) {
       const machine = entry.createMachine(node, this.hosts.get(node.id));
       entry.machines.set(node.id, machine);
       if (!this.hosts.has(node.id)) this.hosts.set(node.id, machine);

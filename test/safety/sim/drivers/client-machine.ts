@@ -31,6 +31,7 @@ import { followKeyFiles, isStartRefused } from './key-checks.ts';
 import { clientUser, currentSockets, type Handler } from './loopback.ts';
 import type { Request, Sockets } from './loopback.ts';
 import { beaconUrl, clientUrl, publicUrl, type DriverModel, type Network } from './network.ts';
+import { setUpPeers, type PeerLink, type PeerNode } from './peer-link.ts';
 import type { After } from '../../../../local/systemd/host.ts';
 import type { UnitDefinition } from '../../../../local/systemd/definition.ts';
 
@@ -46,6 +47,7 @@ export interface ClientOptions extends Drivers {
   readonly network: Network;
   readonly folder: string;
   readonly model: DriverModel;
+  readonly peerLink: PeerLink;
   readonly hasOwnKey: boolean;
   /** The guard and the unit check the client's files, if it has any. */
   readonly inspectsFiles: boolean;
@@ -71,6 +73,7 @@ export class ClientMachine extends Machine implements Daemon {
   isBeaconStalled = false;
   isFullNode = false;
   readonly #client: ClientOptions;
+  #peers: readonly PeerNode[];
   #driverOptions: object | undefined;
   #docker: Docker | undefined;
   #definition!: UnitDefinition;
@@ -88,6 +91,7 @@ export class ClientMachine extends Machine implements Daemon {
   constructor(options: MachineOptions, client: ClientOptions) {
     super({ ...options, folder: join(client.folder, `${options.node.name}-state`) });
     this.#client = client;
+    this.#peers = options.config.nodes;
     this.#keyDir = join(client.folder, `${this.name}-run`);
     const awsEpochMs = (): EpochMs => epochMs(epochAtStartMs + options.scheduler.wallMs);
     const connect = <Options extends Pick<DriverOptions, 'clock'>>(real: Options): Options => ({
@@ -143,7 +147,16 @@ export class ClientMachine extends Machine implements Daemon {
     const chain = { ...guardChain, ...(isInContainer && { clientUid: clientUser.uid }) };
     this.#driverOptions = driverOptions;
     this.guardFile = { unit: unitName, paths: { keyDir, stateDir }, chain };
+    if (options.config.policy.onControlPlaneLoss === 'ask') this.setPeers(this.#peers);
     this.systemd = this.#newSystemd();
+  }
+
+  /** Lists these nodes, except itself, as the peers in its guard's file. Only a new guard reads it. */
+  setPeers(nodes: readonly PeerNode[]): void {
+    this.#peers = nodes;
+    const others = nodes.filter(({ id }) => id !== this.id);
+    const keyFile = join(this.#client.folder, `${this.name}-peer.pem`);
+    this.guardFile = { ...this.guardFile, peers: setUpPeers(this.name, others, keyFile) };
   }
 
   /** Stands for the installer's hand-over and hand-back, once the client has stopped. */
@@ -225,6 +238,7 @@ export class ClientMachine extends Machine implements Daemon {
     });
     const sockets: Sockets = {
       clock: proc.clock,
+      peers: this.#client.peerLink.open({ name: this.name, proc }, this.options.scheduler),
       listen: (handler) => (this.#guardServer = handler),
       send: (url, request, reply) =>
         this.#after(this.options.random.between(1, 5), () => {

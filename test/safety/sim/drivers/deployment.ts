@@ -1,9 +1,8 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
 import { createChains, type Chains } from '../../../../chains/queries/index.ts';
-import { registry } from '../../../../chains/registries/chains.ts';
 import { failover } from '../../../../cli/operations/move/failover.ts';
-import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
+import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import {
   isQuarantined,
   type Quarantine,
@@ -12,7 +11,6 @@ import {
 import { hasSigningKey, type Member } from '../../../../core/guard/member.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
-import { withCedar, yaml } from '../../../support/core.ts';
 import type { Caller } from '../cloud/network.ts';
 import { epochAtStartMs } from '../node/proc.ts';
 import type { MachineSystemd } from '../operator/systemd.ts';
@@ -22,16 +20,20 @@ import type { ApproverKind } from '../setup.ts';
 import { World } from '../world.ts';
 import { createAttester } from './attesters.ts';
 import { ClientMachine, type Drivers } from './client-machine.ts';
-import { Hosting, toHostedConfig } from './hosting.ts';
+import { Hosting } from './hosting.ts';
 import type { Response } from './loopback.ts';
 import type { DriverModel, Network } from './network.ts';
+import { PeerLink } from './peer-link.ts';
 import type { Plan } from './plan.ts';
+import { buildFile, findSpareEntry, parseFile, type ValidatorsFile } from './validators-file.ts';
 
-/** One validator of a fake chain on two machines, or on three if it is active-active. */
+/** One validator of a fake chain on one, two or three machines. */
 
 export interface Problem {
   readonly code: 'NobodySigns' | 'HolderFault' | 'MemberFault' | 'NoStandby' | 'AwaitsReadmit';
   readonly detail: string;
+  /** The standby that is not ready. */
+  readonly standby?: ClientMachine;
 }
 
 interface DeploymentOptions {
@@ -48,32 +50,6 @@ const maxRepeats = 12;
 /** From the loss of power until EC2 reports `stopped`, as in bench:uptime. */
 export const stopReportMs = 18_000;
 
-interface ValidatorsFile {
-  readonly validators: [{ nodes: { name: string }[] } & Record<string, unknown>];
-}
-
-const buildFile = (
-  { setup, policy, model, arrangement, approvalMs }: Plan,
-  network: Network,
-): ValidatorsFile => {
-  const file = yaml({
-    ...(arrangement === 'active-active' && { custody: 'gate' }),
-    chain: network.chain,
-    policy: {
-      ...model.policy,
-      mode: setup === 'auto' ? 'auto' : 'approve',
-      approvers: ['role/approver'],
-      ...(approvalMs && { approvalMs }),
-      onControlPlaneLoss: policy,
-      powerOn: true,
-    },
-    timing: { ...model.timing, quietWaitMs: 0 },
-  }) as ValidatorsFile;
-  if (arrangement === 'one-node' || arrangement === 'refused') file.validators[0].nodes.pop();
-  if (arrangement === 'active-active') withCedar(file.validators[0]);
-  return file;
-};
-
 export class Deployment {
   readonly world: World;
   readonly plan: Plan;
@@ -88,7 +64,11 @@ export class Deployment {
   hasLease: boolean;
   /** Collects the machines whose duties reach the chain. */
   readonly signers = new Set<ClientMachine>();
+  /** All machines, whether or not the configuration lists them. */
   readonly machines: readonly ClientMachine[];
+  /** The machine that validators.yaml does not list at first. Its entry is `options.node`. */
+  readonly spare: ClientMachine | undefined;
+  readonly peerLink = new PeerLink();
   /** When the last fault that ends by itself is over. */
   busyUntilMs = 0;
   /** The duties that were missed, as time. */
@@ -118,10 +98,9 @@ export class Deployment {
     this.folder = folder;
     const isNew = plan.arrangement !== undefined;
     this.hasLease = !isNew;
-    this.file = buildFile(plan, network);
-    const [parsed] = parseValidatorsFile(this.file, registry).validators;
-    if (!parsed) throw new TypeError('the file has no validator');
-    const config = toHostedConfig(parsed, hosting);
+    this.file = buildFile(plan, network.chain);
+    const config = parseFile(this.file);
+    const spareEntry = findSpareEntry(plan);
     const mode = setup === 'auto' ? 'auto' : 'approve';
     const people = { answerers: this.approvers, approveAfterMs, attests: true };
     this.world = new World({
@@ -130,6 +109,7 @@ export class Deployment {
       switches: { drift: 0.001, ...plan.switches },
       otherChain: {
         isNew,
+        spares: spareEntry ? [spareEntry] : [],
         key: network.key,
         publicKey: network.publicKey,
         watermark: network.watermark,
@@ -142,6 +122,7 @@ export class Deployment {
               network,
               folder,
               model,
+              peerLink: this.peerLink,
               hasOwnKey: !this.hasBaton || (isNew && options.node.name === config.holder),
               inspectsFiles: plan.hasOldFiles === true,
               ...drivers,
@@ -153,6 +134,8 @@ export class Deployment {
     });
     if (plan.hasOldFiles) this.world.furtherNodeItems = ['client', 'keys', 'duty'];
     this.machines = this.world.nodes.slice(0, this.hasBaton ? undefined : 1) as ClientMachine[];
+    this.spare = this.machines.find(({ id }) => id === spareEntry?.id);
+    if (this.spare) Object.assign(this.spare, { guardMasked: true, nodeMasked: true });
     this.hosting = new Hosting(this.world, hosting);
     this.world.operators.attester = createAttester(this, plan.attester);
   }
@@ -193,9 +176,28 @@ export class Deployment {
     return this.world.machine(this.world.lease().holder) as ClientMachine;
   }
 
-  get standby(): ClientMachine | undefined {
+  /** The configuration in the table. Until that has nodes, the one of the first validators.yaml. */
+  get config(): ValidatorConfig {
+    const { config } = this.world;
+    const stored = this.#read<{ config?: ValidatorConfig }>(itemKeys.config(config.id))?.config;
+    return stored?.nodes ? stored : config;
+  }
+
+  /** The machines that the configuration lists. */
+  get listed(): ClientMachine[] {
+    const { nodes } = this.config;
+    return this.machines.filter((machine) => nodes.some(({ id }) => id === machine.id));
+  }
+
+  get standbys(): ClientMachine[] {
     const { holder } = this;
-    return this.machines.find((machine) => machine !== holder);
+    return this.listed.filter((machine) => machine !== holder);
+  }
+
+  /** The first standby that is not lost, or else the first. */
+  get standby(): ClientMachine | undefined {
+    const { standbys } = this;
+    return standbys.find(({ destroyed }) => !destroyed) ?? standbys[0];
   }
 
   /** The machines whose membership gives them the key, whatever the configuration lists. */
@@ -212,7 +214,8 @@ export class Deployment {
       machine.stopReportMs = stopReportMs;
       machine.boot();
       // The hand-over starts the client once the guard runs.
-      if (machine.runsOnStandby) this.after(1_000, () => machine.systemd.start());
+      if (machine.runsOnStandby && machine !== this.spare)
+        this.after(1_000, () => machine.systemd.start());
     }
     if (this.hasBaton) world.startWatch(homeVantage, world.random.between(5_000, 20_000));
     this.#tick();
@@ -310,7 +313,7 @@ export class Deployment {
 
   /** With distinct keys, the refusal of the failover tells the operator to set the standby's keys. */
   replaceLost(machine: ClientMachine): void {
-    const other = this.machines.find((candidate) => candidate !== machine);
+    const other = this.listed.find((candidate) => candidate !== machine && !candidate.destroyed);
     if (!this.model.hasDistinctKeys || !other) return;
     this.after(repeatAfterMs, () => {
       if (other.destroyed) return;
@@ -357,19 +360,26 @@ export class Deployment {
     return fault === undefined ? null : { code: 'MemberFault', detail: fault };
   }
 
-  /** Null if the validator signs, has a standby if it needs one, and no guard reports a fault. */
-  findProblem(): Problem | null {
-    if (this.world.config.custody === 'gate') return this.#findMemberProblem();
-    const { holder, standby } = this;
-    const fault = standby ? this.#findNodeFault(holder) : null;
-    if (!this.#isSigning) return { code: 'NobodySigns', detail: fault ?? 'no fault is reported' };
-    if (fault !== null) return { code: 'HolderFault', detail: fault };
-    if (!standby) return null;
+  #findStandbyProblem(standby: ClientMachine): Problem | null {
     const detail = this.#findNodeFault(standby);
-    if (detail !== null) return { code: 'NoStandby', detail };
+    if (detail !== null) return { code: 'NoStandby', detail, standby };
     const key = itemKeys.quarantine(this.world.config.id, standby.id);
     if (!isQuarantined(this.#read<Quarantine>(key))) return null;
     const isHidden = this.#read<QuarantineNotes>(`${key}#notes`)?.fault?.kind === 'hidden';
-    return { code: isHidden ? 'AwaitsReadmit' : 'NoStandby', detail: 'it is in quarantine' };
+    const code = isHidden ? 'AwaitsReadmit' : 'NoStandby';
+    return { code, detail: `${standby.name} is in quarantine`, standby };
+  }
+
+  /** Null if the validator signs, every listed standby is ready, and no guard reports a fault. */
+  findProblem(): Problem | null {
+    if (this.world.config.custody === 'gate') return this.#findMemberProblem();
+    const fault = this.hasBaton ? this.#findNodeFault(this.holder) : null;
+    if (!this.#isSigning) return { code: 'NobodySigns', detail: fault ?? 'no fault is reported' };
+    if (fault !== null) return { code: 'HolderFault', detail: fault };
+    const problems = this.standbys.flatMap((standby) => this.#findStandbyProblem(standby) ?? []);
+    // A standby that may wait for an operator must not hide one that Baton should repair.
+    const isRepairable = ({ code, standby }: Problem): boolean =>
+      code === 'NoStandby' && standby?.destroyed === false;
+    return problems.find(isRepairable) ?? problems[0] ?? null;
   }
 }

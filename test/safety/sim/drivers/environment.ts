@@ -56,7 +56,7 @@ export class SimEnvironment implements Environment {
 
   constructor(deployment: Deployment) {
     this.#deployment = deployment;
-    const [, ...standbys] = deployment.machines.map(({ name }) => name);
+    const [, ...standbys] = deployment.listed.map(({ name }) => name);
     this.nodes = [deployment.world.config.holder, ...standbys];
     const { model, plan, world } = deployment;
     const { loadMs, replayMs, stopMs } = plan.pace;

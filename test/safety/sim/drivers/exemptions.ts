@@ -6,14 +6,22 @@ import type { Deployment, Problem } from './deployment.ts';
  * people, whatever Baton says.
  */
 
+/** Whether the policy accepts a proof that a lost machine can still give. */
+const canProveLoss = ({ config, plan }: Deployment): boolean =>
+  config.policy.evidence.some(
+    (kind) =>
+      kind === 'lapsed' ||
+      (kind === 'powered-off' && plan.hosting !== 'unswitched') ||
+      (kind === 'attested' && plan.attester !== 'absent'),
+  );
+
 const rules = {
-  noHealthyNode: ({ machines }) => machines.every(({ destroyed }) => destroyed),
+  noHealthyNode: ({ listed }) => listed.every(({ destroyed }) => destroyed),
   unanswered: ({ holder, plan }) => holder.destroyed && plan.setup === 'unanswered',
-  noProof: ({ holder, plan }) =>
-    holder.destroyed && plan.hosting === 'unswitched' && plan.attester === 'absent',
-  standbyLost: ({ standby }, { code }) => code === 'NoStandby' && standby?.destroyed === true,
+  noProof: (deployment) => deployment.holder.destroyed && !canProveLoss(deployment),
+  standbyLost: (_, { code, standby }) => code === 'NoStandby' && standby?.destroyed === true,
   /** Its daemon failed as the holder, and cannot show without the key that it works again. */
-  needsReadmit: ({ standby, failedHolders, world }, { code }) =>
+  needsReadmit: ({ failedHolders, world }, { code, standby }) =>
     code === 'AwaitsReadmit' &&
     getChain(world.config).runsOnlyWithKey === true &&
     standby !== undefined &&

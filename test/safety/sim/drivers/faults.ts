@@ -14,9 +14,9 @@ const longOutageMs = 480_000;
 const drawLength = (random: Prng, maxMs: number): number =>
   random.between(0, random.pick([1_000, 15_000, maxMs, maxMs]));
 
-/** Under policy `stop`, the holder gives up its key whenever its lease runs out. */
+/** Except under policy `hold`, the holder gives up its key whenever its lease runs out. */
 const allowLapses = (deployment: Deployment, count: number): void => {
-  if (deployment.world.config.policy.onControlPlaneLoss === 'stop') deployment.extraStarts += count;
+  if (deployment.world.config.policy.onControlPlaneLoss !== 'hold') deployment.extraStarts += count;
 };
 
 const cutOff = (machine: ClientMachine, deployment: Deployment, lengthMs: number): void => {
@@ -42,6 +42,17 @@ export const isolation: ClientEvent = {
   id: 'isolation',
   title: 'A node is cut off from AWS for a whole failover',
   begin: (machine, deployment) => cutOff(machine, deployment, longOutageMs),
+};
+
+/** It matters only under policy `ask`. */
+export const peersCut: ClientEvent = {
+  id: 'peers-cut',
+  title: 'A guard is cut off from the other guards',
+  begin: ({ name }, deployment) => {
+    const lengthMs = drawLength(deployment.world.random, 130_000);
+    deployment.peerLink.cut(name, deployment.nowMs + lengthMs);
+    deployment.after(lengthMs);
+  },
 };
 
 export const awsFaults: readonly ClientEvent[] = [

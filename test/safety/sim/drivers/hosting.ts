@@ -1,21 +1,15 @@
-import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import type { FakeProvider, ProviderKind } from '../../../support/power/providers.ts';
 import type { Machine } from '../node/machine.ts';
-import { rentServers, toRentedConfig } from '../rented.ts';
+import { rentServers } from '../rented.ts';
 import type { World } from '../world.ts';
 
 /** Where the machines run, and so how their power is switched. */
 
-/** Baton has no power switch for `unswitched` machines. Outside EC2 it accepts an attestation. */
+/** Baton has no power switch for `unswitched` machines. */
 export type HostingKind = 'ec2' | 'unswitched' | ProviderKind;
 
 /** docs/promises.md assumes that the state which a provider shows is less than 160 s old. */
 const maxLagsMs = [20_000, 150_000];
-
-export const toHostedConfig = (config: ValidatorConfig, kind: HostingKind): ValidatorConfig => {
-  if (kind === 'ec2') return config;
-  return toRentedConfig(config, kind === 'unswitched' ? null : kind);
-};
 
 export class Hosting {
   readonly kind: HostingKind;

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { EventEmitter } from 'node:events';
 import type { Clock } from '../../../../core/safety/time.ts';
+import type { PeerSockets } from './peer-link.ts';
 
 /** The part of `node:http` that Baton and the fakes use, in memory and without the event loop. */
 
@@ -28,6 +29,8 @@ export interface Sockets {
   listen(handler: Handler | null, port?: number): void;
   /** Without it, the process has at most one server. */
   choosePort?(): number;
+  /** Its link to the other guards. */
+  readonly peers?: PeerSockets;
 }
 
 export const currentSockets = new AsyncLocalStorage<Sockets>();

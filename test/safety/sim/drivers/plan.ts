@@ -36,11 +36,19 @@ export interface Plan {
   readonly model: DriverModel;
   readonly seed: number;
   readonly setup: Setup;
-  readonly policy: 'hold' | 'stop';
+  readonly policy: 'hold' | 'stop' | 'ask';
   readonly hosting: HostingKind;
   readonly attester: AttesterKind;
   readonly pace: Pace;
   readonly steps: readonly Step[];
+  /** How many nodes validators.yaml lists. By default two, or what the arrangement has. */
+  readonly nodes?: 1 | 2 | 3;
+  /** Beside one or two nodes there is another machine, which is neither listed nor installed. */
+  readonly hasSpare?: boolean;
+  /** `policy.evidence`. By default, what suits the hosting. */
+  readonly evidence?: readonly string[];
+  /** Fields of `timing` in validators.yaml. */
+  readonly timing?: object;
   /** If set, the run begins before Baton, with an empty table. */
   readonly arrangement?: Arrangement;
   /** Old files come back, so the guards and the units inspect those of their clients. */

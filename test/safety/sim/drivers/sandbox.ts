@@ -11,6 +11,7 @@ import { inSandbox } from '../operator/sandbox.ts';
 import type { Prng } from '../prng.ts';
 import { connect, folderChanges, watch } from './file-events.ts';
 import { createServer, getSockets, request, socketTable } from './loopback.ts';
+import { createPeerServer, type Accept, type PeerSockets } from './peer-link.ts';
 
 /**
  * Extends the operator's sandbox for the drivers. No real socket opens, and nothing waits for a
@@ -38,10 +39,23 @@ const createKeyWalkCalls = (folder: string): object => ({
   },
 });
 
+const getPeerSockets = (): PeerSockets => {
+  const { peers } = getSockets();
+  if (!peers) throw new TypeError('this process has no link to other guards');
+  return peers;
+};
+
 const listReplacements = (folder: string): readonly (readonly [object, object])[] => [
   [http, { request, createServer }],
   [https, { request }],
-  [net, { connect }],
+  [
+    net,
+    {
+      connect: (to: string | { host: string }) =>
+        typeof to === 'string' ? connect(to) : getPeerSockets().connect(to.host),
+      createServer: (_: object, accept: Accept) => createPeerServer(getPeerSockets(), accept),
+    },
+  ],
   [fs, { watch }],
   [systemClock, { timeout: (length: DurationMs) => getSockets().clock.timeout(length) }],
   // All guards share the limiter of chains/shared/rpc/http.ts here, and a killed one would keep its places.

@@ -178,7 +178,7 @@ export const withDeployment = async <T>(
   plan: Plan,
   use: (deployment: Deployment) => Promise<T>,
 ): Promise<T> => {
-  const { model, seed, setup, policy, hosting, attester, pace } = plan;
+  const { model, seed, setup, policy, hosting, attester, pace, nodes, evidence, timing } = plan;
   const { driver, memberDriver } = getNodeCode(model);
   const drivers = { createDriver: await driver(), createMemberDriver: await memberDriver?.() };
   // A run never yields to the event loop, which frees what the previous one left behind.
@@ -188,7 +188,8 @@ export const withDeployment = async <T>(
     const network = model.createNetwork(folder, random, plan.hasOldFiles);
     const deployment = new Deployment({ plan, network, folder, drivers });
     const { world } = deployment;
-    world.log(`Plan: ${JSON.stringify({ setup, policy, hosting, attester, pace })}.`);
+    const shown = { setup, policy, hosting, attester, pace, nodes, evidence, timing };
+    world.log(`Plan: ${JSON.stringify(shown)}.`);
     return use(deployment).finally(() => world.scheduler.end());
   });
 };

@@ -23,6 +23,8 @@ import { CometbftDriver } from '../../../../chains/cometbft/node/driver.ts';
 import type { ConnectionOptions } from '../../../../chains/cometbft/node/privval/connection.ts';
 import type { CometbftMemberOptions } from '../../../../chains/cometbft/node/member-driver.ts';
 import type { Member } from '../../../../core/guard/member.ts';
+import { loadPrivateKey } from '../../../../guard/config/peers.ts';
+import { Peers } from '../../../../guard/peers/peers.ts';
 import { Guard } from '../../../../guard/guard.ts';
 import type { GuardOptions } from '../../../../guard/options.ts';
 import { Observer } from '../../../../guard/hand-over/observer.ts';
@@ -467,8 +469,18 @@ export class GuardRun {
         }),
       );
     }
+    const { peers } = config;
     const guard = new Guard({
       config,
+      peers:
+        peers &&
+        new Peers({
+          config: { ...config, peers },
+          clock,
+          reporter,
+          privateKey: loadPrivateKey(peers.keyFile),
+          log,
+        }),
       clock,
       reporter,
       follower,
