@@ -265,7 +265,6 @@ export const removeNodes = async (
   context: Context,
   names: readonly string[],
   options: RemoveOptions,
-  connect: typeof connectAdmin = connectAdmin,
 ): Promise<CommandResult<typeof nodeJson>> => {
   const entries = await chooseNodes(names, options);
   for (const entry of entries) {
@@ -279,7 +278,7 @@ export const removeNodes = async (
     );
   }
   const { keyless, removals, emptied } = await planUnenrolled(context, entries);
-  const admin = await connect(context, options);
+  const admin = await connectAdmin(context, options);
   requireInstalls(admin);
   const sites = listSites(
     admin,

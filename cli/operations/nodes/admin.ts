@@ -112,7 +112,11 @@ export const requireInstalls = ({ stack, home }: Admin): void => {
   });
 };
 
+const isAdmin = (context: Context): context is Admin => 'at' in context;
+
+/** Returns the same context if it is an administrator's already. */
 export const connectAdmin = async (context: Context, options: AdminOptions): Promise<Admin> => {
+  if (isAdmin(context)) return context;
   const { BATON_LOCAL, BATON_STATE_MACHINE = '', BATON_KMS_KEY = '' } = process.env;
   if (BATON_LOCAL !== undefined) {
     throw new BatonError(

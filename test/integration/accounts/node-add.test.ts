@@ -297,7 +297,7 @@ test.for([
     const added = await chooseNodes([birch], { file });
     expect(added.filter(({ node }) => node.principal.endsWith(birch))).toHaveLength(15);
     const options = { file, yes: true, gone: true } as RemoveOptions;
-    const { json } = await removeNodes(fleetAdmin, ['birch'], options, async () => fleetAdmin);
+    const { json } = await removeNodes(fleetAdmin, ['birch'], options);
     expect(json.nodes).toHaveLength(15);
     expect(changes).toEqual(['deploy', 'delete']);
     expect(requests).toEqual(undone);

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createSilentOutput } from '../../../cli/operations/sandbox/enrol.ts';
 import { removeNodes } from '../../../cli/commands/node/remove.ts';
@@ -147,9 +148,10 @@ describe('a node with its own key', () => {
 
   test('leaves the configuration only when it is gone, and cannot come back', async () => {
     await enrol();
-    const connect = () => Promise.reject(new Error('passed the checks'));
+    const at = () => assert.fail('passed the checks');
+    const admin = { ...context(), at, stack: { outputs: { InstallBucketName: 'bucket' } } };
     const remove = (gone: boolean) =>
-      removeNodes(context(), ['birch'], { file: fileFor('hub-1'), gone }, connect);
+      removeNodes(admin, ['birch'], { file: fileFor('hub-1'), gone });
     const nodes = makeConfig().nodes.filter(({ id }) => id !== birch);
     const drop = () => run('apply', fileFor('hub-1', hubKey, { nodes }), '--yes');
     await keepReporting(observing(birch));

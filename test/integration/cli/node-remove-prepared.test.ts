@@ -75,7 +75,7 @@ const remove = async (
     ejected: { folder: join(root, 'infra') },
   } as unknown as Admin;
   const options = { file, from: '.', gone, all: names.length === 0 };
-  const { lines } = await removeNodes(context, names, options, async () => admin);
+  const { lines } = await removeNodes(admin, names, options);
   return { lines, jobs, questions, untagged };
 };
 
