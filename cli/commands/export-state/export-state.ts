@@ -1,22 +1,39 @@
-import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
+import { isExported, type Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import { getStateWriter } from '../../../chains/registries/sign-states.ts';
-import { hasKeySet } from '../../../core/admission/keys.ts';
+import { describeKeys, hasKeySet, withoutPublicKeys } from '../../../core/admission/keys.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { isEnded } from '../../../core/safety/lease.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
-import { listKeys } from '../../operations/seal/chain-keys.ts';
+import { listBoxedKeys, listKeys } from '../../operations/seal/chain-keys.ts';
 import { readClaims } from '../../operations/admission/owners.ts';
 import type { ChainNotSeenOption } from '../../operations/admission/silence.ts';
 import { type Context, parseValidator } from '../../operations/context.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { exportStateJson } from './json.ts';
-import { readRemovedWatermark, selectRemovedKeys } from './removed-keys.ts';
+import {
+  findListedKey,
+  readRemovedWatermark,
+  requireUnlisted,
+  selectKeys,
+} from './removed-keys.ts';
 import {
   requireNoLaterSignature,
   readFinalWatermark,
 } from '../../operations/retire/final-watermark.ts';
+
+interface ExportOptions extends ChainNotSeenOption {
+  readonly format: string;
+  readonly key?: readonly string[];
+}
+
+const keyHasGone = (id: string, owner: string): BatonError =>
+  new BatonError(
+    'KeyInUse',
+    `the key of ${id} has gone to ${owner}, so this state would miss its later signatures`,
+    { fix: 'End the lease there, and export the state there.' },
+  );
 
 /** The state is meant for another signer, which must not start beside the key's new owner. */
 const requireKeyUnmoved = async (
@@ -26,11 +43,33 @@ const requireKeyUnmoved = async (
   const claims = await readClaims(context, listKeys(config));
   const owner =
     carriedTo ?? claims.map(({ claim }) => claim?.validator).find((id) => id && id !== config.id);
-  if (owner === undefined) return;
+  if (owner !== undefined) throw keyHasGone(config.id, owner);
+};
+
+/**
+ * A rename may take only some keys of a set, so each key's claim says who had it last. No claim
+ * records an export to another stack, which takes every key that is still sealed.
+ */
+const requireLastOwner = async (
+  context: Context,
+  selected: ValidatorConfig,
+  { retired, format }: { readonly retired: Retirement | undefined; readonly format: string },
+): Promise<void> => {
+  const keys = await readClaims(context, listKeys(selected));
+  if (retired?.carriedTo !== undefined && isExported(retired)) {
+    const vault = await context.records.readVault(selected.id);
+    const sealed = [...listKeys(retired.config), ...listBoxedKeys(retired.config, vault)];
+    const hasGone = withoutPublicKeys(keys, sealed).length < keys.length;
+    if (hasGone) throw keyHasGone(selected.id, retired.carriedTo);
+  }
+  const owner = keys.map(({ claim }) => claim?.validator).find((id) => id && id !== selected.id);
+  if (!owner) return;
+  const owned = keys.filter(({ claim }) => claim?.validator === owner);
+  const flags = owned.map(({ publicKey }) => `--key ${publicKey}`).join(' ');
   throw new BatonError(
     'KeyInUse',
-    `the key of ${config.id} has gone to ${owner}, so this state would miss its later signatures`,
-    { fix: 'End the lease there, and export the state there.' },
+    `${owner} was the last to have ${describeKeys(owned)}, so a state of ${selected.id} would miss its signatures`,
+    { fix: `baton export-state ${owner} --format ${format} ${flags}` },
   );
 };
 
@@ -62,15 +101,19 @@ const requireOutOfService = async (context: Context, config: ValidatorConfig): P
 export const exportState = async (
   context: Context,
   name: string,
-  options: ChainNotSeenOption & { readonly format: string; readonly key?: readonly string[] },
+  options: ExportOptions,
 ): Promise<CommandResult<typeof exportStateJson>> => {
   const validator = parseValidator(name);
   const retired = await context.records.past.retirement(validator);
   const { config: stored } = retired ?? (await requireConfig(context, validator));
-  const removed = options.key && (await selectRemovedKeys(context, stored, options.key));
-  const config = removed ?? stored;
+  const selected = options.key && (await selectKeys(context, stored, options.key));
+  // No key can leave a retired set, so the rules for the whole set apply to a key that it lists.
+  if (selected && !retired) requireUnlisted(stored, selected);
+  const removed = selected && findListedKey(stored, selected) === undefined ? selected : undefined;
+  const config = selected ?? stored;
   const formatState = getStateWriter(config, options.format);
-  await requireKeyUnmoved(context, { ...retired, config });
+  if (selected) await requireLastOwner(context, selected, { retired, format: options.format });
+  else await requireKeyUnmoved(context, { ...retired, config });
   const readFinal = (): Promise<Watermark> =>
     readFinalWatermark(context, config, (lease) =>
       requireNoLaterSignature(context, config, lease, options),

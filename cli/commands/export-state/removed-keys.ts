@@ -1,7 +1,7 @@
 import { isReleaseOf } from '../../../adapters/aws/stores/term-keys.ts';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { getDutyNumbering } from '../../../chains/registries/chains.ts';
-import { describeKeys, hasKeySet } from '../../../core/admission/keys.ts';
+import { describeKeys, hasKeySet, withoutPublicKeys } from '../../../core/admission/keys.ts';
 import { hasOpened } from '../../../core/admission/owners.ts';
 import { nodeName, type ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
@@ -55,8 +55,8 @@ const parseKey = (text: string): string => {
   );
 };
 
-/** The validator as if it had only these keys. @throws BatonError unless each has left it. */
-export const selectRemovedKeys = async (
+/** The validator as if it had only these keys. @throws BatonError unless Baton knows each of them. */
+export const selectKeys = async (
   context: Context,
   config: ValidatorConfig,
   given: readonly string[],
@@ -64,21 +64,35 @@ export const selectRemovedKeys = async (
   const { id } = config;
   if (!hasKeySet(config)) throw invalidKey(`${id} has no set of keys`, 'Leave out --key.');
   const publicKeys = [...new Set(given.map(parseKey))];
-  const listed = listPublicKeys(config).find((key) => publicKeys.includes(key));
-  if (listed !== undefined) {
-    throw new BatonError('StillInUse', `${listed} is one of the current keys of ${id}`, {
-      field: '--key',
-      fix: `Remove it from chain.publicKeys, then: ${applyAgain}`,
-    });
-  }
-  const removed = { ...config, chain: { ...config.chain, publicKeys } };
-  const claimed = await readClaims(context, listKeys(removed));
+  const selected = { ...config, chain: { ...config.chain, publicKeys } };
+  // Earlier releases wrote no claims.
+  const claimed = await readClaims(
+    context,
+    withoutPublicKeys(listKeys(selected), listKeys(config)),
+  );
   const unknown = claimed.filter(({ claim }) => !claim?.validator);
-  if (unknown.length === 0) return removed;
+  if (unknown.length === 0) return selected;
   throw invalidKey(
     `Baton has no record that ${id} ever had ${describeKeys(unknown)}`,
     'Check the key and the name of the validator.',
   );
+};
+
+export const findListedKey = (
+  config: ValidatorConfig,
+  selected: ValidatorConfig,
+): string | undefined => {
+  const listed = new Set(listPublicKeys(config));
+  return listPublicKeys(selected).find((key) => listed.has(key));
+};
+
+export const requireUnlisted = (config: ValidatorConfig, selected: ValidatorConfig): void => {
+  const listed = findListedKey(config, selected);
+  if (listed === undefined) return;
+  throw new BatonError('StillInUse', `${listed} is one of the current keys of ${config.id}`, {
+    field: '--key',
+    fix: `Remove it from chain.publicKeys, then: ${applyAgain}`,
+  });
 };
 
 const mayStillSign = ({ removed }: Removal, node: NodeId, fix: string): BatonError =>

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/stores/items.ts';
+import type { Retirement } from '../../../adapters/aws/stores/past-configs.ts';
 import { getVaultId } from '../../../adapters/aws/stores/term-keys.ts';
 import type { Vault } from '../../../adapters/aws/stores/vault.ts';
 import { appendProtocols } from '../../../core/guard/builds.ts';
@@ -39,8 +40,8 @@ const apply = (...args: Parameters<typeof fileForSet>) =>
   run('apply', fileForSet(...args), '--yes', '--attest', `${statement} ${removedKey}`);
 const seal = async (keys: number[], id: string = hub) =>
   run('seal', id, ...(await writeKeystores(keys)), '--replace');
-const exportKey = (key = removedKey) =>
-  run('export-state', hub, '--format', 'eip3076', '--key', key);
+const exportKey = (key = removedKey, id: string = hub) =>
+  run('export-state', id, '--format', 'eip3076', '--key', key);
 
 let sequence = 0;
 const report = (fields: Partial<NodeReport>) =>
@@ -109,6 +110,52 @@ test('it is exported after the lease has ended', async () => {
   expect(await run('retire', hub, '--stop', '--yes'), text).toBe('ok');
   expect(await exportKey(), text).toBe('ok');
   expect(printedJson).toMatchObject({ state: { data: [{ pubkey: removedKey }] } });
+});
+
+const enrolBoth = async () => {
+  await seal([1, 2]);
+  expect(await apply([1, 2]), text).toBe('ok');
+};
+
+const endLease = async () => {
+  await runGuard();
+  expect(await run('retire', hub, '--stop', '--yes'), text).toBe('ok');
+};
+
+test.each([
+  ['before a rename', removeKey],
+  ['by a rename', enrolBoth],
+])('a key that was left out %s is exported from its last validator', async (_, arrange) => {
+  await arrange();
+  await endLease();
+  await seal([1], 'hub-2');
+  expect(await apply([1], {}, 'hub-2'), text).toBe('ok');
+  expect(await exportKey(removedKey, 'hub-2')).toBe('KeyInUse');
+  const command = `baton export-state ${hub} --format eip3076 --key ${removedKey}`;
+  expect(printedJson).toMatchObject({ error: { fix: expect.stringContaining(command) as string } });
+  expect(await exportKey(), text).toBe('ok');
+  expect(printedJson).toMatchObject({ state: { data: [{ pubkey: removedKey }] } });
+  expect(await exportKey(publicKeyOf(1))).toBe('KeyInUse');
+});
+
+test('a key that a retired validator lists is exported only once its lease has ended', async () => {
+  await enrolBoth();
+  expect(await run('retire', hub, '--yes'), text).toBe('ok');
+  expect(await exportKey()).toBe('HolderSigns');
+  await endLease();
+  expect(await exportKey(), text).toBe('ok');
+});
+
+test.each([
+  ['still sealed, and has gone there too', false, 'KeyInUse'],
+  ['erased by a merge', true, 'ok'],
+])('after a move to another stack, a removed key is %s', async (_, isMerged, result) => {
+  await removeKey();
+  if (isMerged) expect(await seal([1]), text).toBe('ok');
+  await endLease();
+  const { past } = records();
+  await past.markCarried((await past.retirement(hub)) as Retirement, 'arn:aws:kms:other');
+  expect(await exportKey(), text).toBe(result);
 });
 
 test.each([
