@@ -47,6 +47,16 @@ test.each<[Standby, string[], string]>([
   expect([ready, buildValidatorStatus(snapshot).level]).toEqual([moves, level]);
 });
 
+test.each([
+  ['StoppedWithKeys: x', true],
+  ['RecordLost: x', true],
+  ['ValidatorDown: x', false],
+])('a stopped holder that reports %s may get a new term: %s', (distress, isReady) => {
+  const holder = { distress, signing: false, synced: false, height: null };
+  const state = toValidatorState(observe('unregistered', holder), config);
+  expect(getReadiness(state, amber, moveKinds.outage).reason === null).toBe(isReady);
+});
+
 test('a refusal says when the move will be possible', () => {
   expect(buildValidatorStatus(observe('queued')).couldMove.reason).toEqual(wording('3 h'));
 });

@@ -10,6 +10,7 @@ import {
 import { reportsDistress, reportsNodeFault, hasDistressTrait } from '../../compat/legacy-text.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
+import type { NodeReport } from '../../safety/report.ts';
 import type { Outage } from '../../watch/outage.ts';
 import { explainPendingOrder } from '../fencing/power-order.ts';
 import {
@@ -230,20 +231,26 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
 /** What a node cannot show while its guard keeps it stopped. */
 const gatesOfRunningNode: readonly string[] = ['synced', 'height'];
 
+/** With distinct keys it may be the only node that can sign, and only a term starts it. */
+const awaitsTerm = ({ lease }: NodeFacts, report: NodeReport, move: MoveKind): boolean => {
+  if (move.isPlanned) return false;
+  if (report.node !== lease?.holder) return reportsDistress(report, 'StoppedWithKeys');
+  // The guard of a holder may report why it has given up its term instead.
+  return move.mayRenewHolder && !report.signing;
+};
+
 const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPrecondition[] => {
   const report = facts.reports[node];
-  if (!report || !hasDistinctKeys(facts.config) || node === facts.lease?.holder) {
-    return checkHealth(facts, node, move);
-  }
-  // It may be the only node that can sign, and only a term starts it.
-  if (reportsDistress(report, 'StoppedWithKeys') && !move.isPlanned) {
-    const reports = { ...facts.reports, [node]: { ...report, distress: null } };
+  if (!report || !hasDistinctKeys(facts.config)) return checkHealth(facts, node, move);
+  if (awaitsTerm(facts, report, move)) {
+    const distress = reportsDistress(report, 'StoppedWithKeys') ? null : report.distress;
+    const reports = { ...facts.reports, [node]: { ...report, distress } };
     return checkHealth({ ...facts, reports }, node, move).filter(
       ({ gate }) => !gatesOfRunningNode.includes(gate),
     );
   }
   const health = checkHealth(facts, node, move);
-  if (move.ignoresKeys) return health;
+  if (move.ignoresKeys || node === facts.lease?.holder) return health;
   const why = explainInactiveKeys(report);
   return [
     ...health,
