@@ -294,7 +294,7 @@ export class DistinctKeysDriver implements Driver {
       synced: false,
       height: null,
       distress:
-        !isOpen && !mayStart && isDown(seen)
+        !isOpen && !mayStart && isDown(seen) && !seen.isMasked
           ? this.#explainKeptDown(standing)
           : this.#unit.explain(seen, this.#options.chain.rpc, error),
       client: {

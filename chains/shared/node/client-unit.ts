@@ -7,6 +7,7 @@ export interface UnitObservation {
   readonly phase: 'stopped' | 'failed' | 'starting' | 'unknown';
   /** An operator has stopped it, or a fence has masked it. */
   readonly isHeldDown: boolean;
+  readonly isMasked?: boolean;
 }
 
 type ClientUnitOptions = Pick<NodeDeps, 'unit' | 'units' | 'clock' | 'stopMs'>;
@@ -15,6 +16,11 @@ export const stoppedByOperator = (unit: string): Distress => ({
   code: 'ValidatorDown',
   kind: 'interrupted',
   message: `${unit} was stopped. Next: systemctl start ${unit}`,
+});
+
+const masked = (unit: string): Distress => ({
+  ...stoppedByOperator(unit),
+  message: `${unit} is masked, as after a fence, which also renames a unit file in /etc/systemd/system to ${unit}.fenced. Next: sudo systemctl unmask ${unit}, and rename that file back`,
 });
 
 /** Starts and stops a client that runs on standbys too, and explains why it does not respond. */
@@ -65,7 +71,8 @@ export class ClientUnit {
       if (this.#hasRun && phase === 'failed') return { phase, isHeldDown: false };
       // An operator's restart waits for the start check.
       if (this.#hasRun && status.hasJob) return { phase: 'starting', isHeldDown: false };
-      return { phase: 'stopped', isHeldDown: this.#hasRun || loadState === 'masked' };
+      if (loadState === 'masked') return { phase: 'stopped', isHeldDown: true, isMasked: true };
+      return { phase: 'stopped', isHeldDown: this.#hasRun };
     }
     const isUp = state === 'active' || state === 'activating';
     const isNewRun = run !== null && this.#respondedRun !== null && run !== this.#respondedRun;
@@ -77,7 +84,7 @@ export class ClientUnit {
     const failure = validatorDown(rpc, error);
     if (seen.phase === 'starting') return starting(unit, failure.message);
     if (!isDown(seen) || !seen.isHeldDown) return failure;
-    return stoppedByOperator(unit);
+    return seen.isMasked ? masked(unit) : stoppedByOperator(unit);
   }
 
   /** @throws Error if systemd refuses. */
