@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getNodeName } from '../../core/config/node-names.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
-import { endClaim, type Lease } from '../../core/safety/lease.ts';
+import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { rejoin as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -34,7 +34,7 @@ export const restartHolder = async (
     state: 'quarantined',
     sentence: `The guard of ${name} was not started: ${reason}.`,
   });
-  if (lease.phase === 'HELD' || lease.claim === endClaim) {
+  if (lease.phase === 'HELD') {
     return notStarted(`no move is in progress in term ${lease.term}`);
   }
   const nodes = [lease.holder];

@@ -172,7 +172,12 @@ describe('a move whose execution has ended', () => {
     ['not in a dry run', { dryRun: true }, false],
     ['not beside a running execution', { claimRunning: true }, false],
     ['not after a fence-only term', { attempts: fenceOnly }, false],
-    ['not for an ended lease', { lease: { ...fenced, claim: endClaim }, request: byHand }, false],
+    [
+      'for an ended lease on request',
+      { lease: { ...fenced, claim: endClaim }, request: byHand },
+      true,
+    ],
+    ['not for an ended lease otherwise', { lease: { ...fenced, claim: endClaim } }, false],
   ])("the holder's guard is started again %s", (_, overrides, expected) => {
     expect('restart' in assess({ silent: [amber, birch, cedar], ...overrides })).toBe(expected);
   });

@@ -1,11 +1,12 @@
 import { reportsDistress } from '../../compat/legacy-text.ts';
 import type { ExecutionName, NodeId, Term } from '../../safety/ids.ts';
-import type { Lease } from '../../safety/lease.ts';
+import { endClaim, type Lease } from '../../safety/lease.ts';
 import { acceptsEvidence } from '../../safety/proofs.ts';
 import { isAlreadyApproved, isMidMove, mayKeepTerm } from '../../safety/resumption.ts';
 import type { AssessInput } from './assess-input.ts';
 import { isDenied } from '../attempts.ts';
 import { isNearHead } from '../far-watermark.ts';
+import { hasDistinctKeys } from '../readiness/distinct-keys.ts';
 import type { Plan } from '../plan.ts';
 import { refuse, type Refusal } from './check-result.ts';
 
@@ -134,7 +135,8 @@ export interface Restart {
 /**
  * A fence command stops and masks the holder's guard, so a healthy machine may look dead. If the
  * move cannot go on, it is worth starting that guard again. A command that arrived late can also
- * have stopped a holder that was reinstated meanwhile.
+ * have stopped a holder that was reinstated meanwhile, and `baton undo` leaves one as its retirement
+ * has fenced it.
  */
 export const planRestart = (input: AssessInput, lease: Lease): Restart | undefined => {
   const { config, request, dryRun, frozen } = input;
@@ -143,7 +145,9 @@ export const planRestart = (input: AssessInput, lease: Lease): Restart | undefin
   // A request for an attestation tells an operator to run the same command.
   const usesFenceCommand =
     acceptsEvidence(config.policy, 'stopped') || acceptsEvidence(config.policy, 'attested');
-  const mayBeStopped = usesFenceCommand && (isMidMove(lease) || wasReinstated);
+  // The client starts too, and with distinct keys it could then sign although it is proven fenced.
+  const wasRetired = claim === endClaim && !hasDistinctKeys(config);
+  const mayBeStopped = usesFenceCommand && (isMidMove(lease) || wasReinstated || wasRetired);
   const wantsHolder =
     (request.to ?? holder) === holder && !request.onward && request.lowerFloor !== true;
   const isAllowed = !dryRun && !frozen && (findRestriction(input, lease)?.allows(holder) ?? true);
