@@ -55,6 +55,8 @@ export interface ClientOptions extends Drivers {
   readonly onUnknownProgram: (commandLine: string) => void;
 }
 
+export const currentRelease = 'current';
+
 const ownUnit = `User=${clientUser.name}\nRestart=always\nRestartSec=1`;
 /** How long infra/scripts/fence.sh waits for each unit to stop. */
 const fenceStopMs = { guard: 10_000, client: 2_000 };
@@ -68,6 +70,8 @@ export class ClientMachine extends Machine implements Daemon {
   /** Loading takes minutes. A run checks at its end that somebody signs. */
   override readonly maxSilentMs = Infinity;
   systemd!: MachineSystemd;
+  /** The release of the installed guard. Null if there is none. */
+  guardRelease: string | null = currentRelease;
   isBeaconDown = false;
   /** It responds, but follows the chain no more, and neither does the client's fallback. */
   isBeaconStalled = false;
@@ -166,6 +170,7 @@ export class ClientMachine extends Machine implements Daemon {
     this.process.pace = pace;
     this.#openAfterGuard();
     this.nodeMasked = false;
+    this.guardRelease = currentRelease;
     this.startGuard();
     if (this.runsOnStandby) this.systemd.start();
   }
@@ -324,7 +329,7 @@ export class ClientMachine extends Machine implements Daemon {
 
   /** Between two ordered units, a stop job runs before a start job. */
   override startGuard(): void {
-    if (this.#isShuttingDown) return;
+    if (this.#isShuttingDown || this.guardRelease === null) return;
     const mayStart = (): boolean => !this.#isAfterGuard || !this.systemd.hasStopJob;
     this.#waitFor(mayStart, Infinity, () => super.startGuard());
   }

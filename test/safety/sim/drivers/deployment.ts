@@ -135,7 +135,7 @@ export class Deployment {
     if (plan.hasOldFiles) this.world.furtherNodeItems = ['client', 'keys', 'duty'];
     this.machines = this.world.nodes.slice(0, this.hasBaton ? undefined : 1) as ClientMachine[];
     this.spare = this.machines.find(({ id }) => id === spareEntry?.id);
-    if (this.spare) Object.assign(this.spare, { guardMasked: true, nodeMasked: true });
+    if (this.spare) this.spare.guardRelease = null;
     this.hosting = new Hosting(this.world, hosting);
     this.world.operators.attester = createAttester(this, plan.attester);
   }

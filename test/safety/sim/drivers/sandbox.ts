@@ -1,3 +1,4 @@
+import childProcess from 'node:child_process';
 import crypto from 'node:crypto';
 import fs from 'node:fs';
 import http from 'node:http';
@@ -21,6 +22,10 @@ import { createPeerServer, type Accept, type PeerSockets } from './peer-link.ts'
 type Pbkdf2Arguments = Parameters<typeof crypto.pbkdf2>;
 
 const { open } = fs.promises;
+
+const spawn = (program: string): never => {
+  throw new TypeError(`${program} is not simulated`);
+};
 
 /** What guard/discovery/key-walk.ts uses. Its search ends at the folders of one machine. */
 const createKeyWalkCalls = (folder: string): object => ({
@@ -56,6 +61,7 @@ const listReplacements = (folder: string): readonly (readonly [object, object])[
       createServer: (_: object, accept: Accept) => createPeerServer(getPeerSockets(), accept),
     },
   ],
+  [childProcess, { spawn }],
   [fs, { watch }],
   [systemClock, { timeout: (length: DurationMs) => getSockets().clock.timeout(length) }],
   // All guards share the limiter of chains/shared/rpc/http.ts here, and a killed one would keep its places.

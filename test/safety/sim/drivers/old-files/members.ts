@@ -9,7 +9,8 @@ import { advance } from '../../unattended.ts';
 import type { ClientMachine } from '../client-machine.ts';
 import type { ClientEvent } from '../events.ts';
 import { isolation, lastingFaults, machineLoss } from '../faults.ts';
-import { install, openAdmin, uninstall } from '../installer.ts';
+import { openAdmin } from '../admin.ts';
+import { install, uninstall } from '../installer.ts';
 import type { Finding } from '../simulate.ts';
 import { adviseNodes } from './advice.ts';
 import { findWrongAdvice, followMemberAdvice } from './member-advice.ts';
@@ -119,7 +120,7 @@ export class MemberOperator extends CarelessOperator {
     deployment.world.log(`EVENT node remove ${machine.name}`);
     const options = { file: this.writeFile(), yes: true, gone: machine.destroyed };
     const result = await this.tryOnce((context) =>
-      removeNodes(context, [machine.name], options, async () => openAdmin(context, deployment)),
+      removeNodes(openAdmin(context, deployment), [machine.name], options),
     );
     if (result instanceof Error) return result;
     Object.assign(deployment.file, parse(readFileSync(options.file, 'utf8')));
