@@ -43,7 +43,7 @@ const requireKeyUnmoved = async (
   const claims = await readClaims(context, listKeys(config));
   const owner =
     carriedTo ?? claims.map(({ claim }) => claim?.validator).find((id) => id && id !== config.id);
-  if (owner !== undefined) throw keyHasGone(config.id, owner);
+  if (owner) throw keyHasGone(config.id, owner);
 };
 
 /**
