@@ -12,7 +12,7 @@ import { Violations } from './checks/violations.ts';
 import { Chain } from './chain.ts';
 import type { CloudTiming } from './cloud/cloud-timing.ts';
 import { observeServices, type OnCall, type Services } from './cloud/clients.ts';
-import { enrolFleet, getFirstHolder, publicKey, validator, type Enrolment } from './enrolment.ts';
+import { enrolFleet, getFirstHolder, publicKey, type Enrolment } from './enrolment.ts';
 import { SimEc2 } from './cloud/ec2.ts';
 import type { Deployment } from './checks/exemptions.ts';
 import { Faults, type HostFault, type PlannedFault } from './faults/faults.ts';
@@ -108,17 +108,15 @@ export class World {
   readonly seed: number;
   readonly random: Prng;
   readonly scenario: Scenario;
-  readonly config: ValidatorConfig;
+  config: ValidatorConfig;
   readonly faults: Faults;
   readonly wire: Wire;
-  readonly validators: readonly [SimValidator, ...SimValidator[]];
+  validators: readonly [SimValidator, ...SimValidator[]];
   /** What the checkers of all validators have found. */
   readonly verdict = new Violations();
   readonly violations = this.verdict.all;
-  readonly machines: Map<string, Machine>;
   /** One node of each machine, by id. Its power and network are those of all nodes there. */
   readonly hosts = new Map<string, Machine>();
-  readonly checker: InvariantChecker;
   readonly chain: Chain;
   readonly otherChain: OtherChain | undefined;
   readonly lambda: Lambda;
@@ -127,7 +125,6 @@ export class World {
   readonly operators: Operators;
   readonly services: Services;
   readonly switches: Switches;
-  readonly signatures: SignatureLog;
   readonly lines: string[] = [];
   readonly topic = new SimTopic(this);
   readonly published = this.topic.published;
@@ -175,9 +172,6 @@ export class World {
     const first = new SimValidator(this, this.config);
     const others = (options.scenario.others ?? []).map((config) => new SimValidator(this, config));
     this.validators = [first, ...others];
-    this.machines = first.machines;
-    this.checker = first.checker;
-    this.signatures = first.signatures;
     this.table = new Table((write) => {
       this.approvals.onWrite(write);
       for (const entry of this.validators) entry.onWrite(write);
@@ -277,6 +271,31 @@ export class World {
       if (!this.hosts.has(node.id)) this.hosts.set(node.id, machine);
     }
     entry.checker.publish(getFirstHolder(entry.config), 1);
+  }
+
+  /**
+   * Gives the first validator's machines, which have no guard now, to a new first validator. Its id
+   * may be the same only if it was never enrolled.
+   */
+  replaceFirst(config: ValidatorConfig): void {
+    const next = new SimValidator(this, config);
+    next.takeMachines(this.validators[0]);
+    next.checker.publish(getFirstHolder(config), 1);
+    this.config = config;
+    this.validators = [next, ...this.validators.filter(({ id }) => id !== config.id)];
+    this.#writableKeys.clear();
+  }
+
+  get machines(): Map<string, Machine> {
+    return this.validators[0].machines;
+  }
+
+  get checker(): InvariantChecker {
+    return this.validators[0].checker;
+  }
+
+  get signatures(): SignatureLog {
+    return this.validators[0].signatures;
   }
 
   /** The nodes of all validators. */
@@ -461,7 +480,7 @@ export class World {
     kind: 'failover' | 'switchover',
     afterMs: number,
     by: string = robin,
-    id = validator,
+    id = this.config.id,
   ): void {
     this.#starts += 1;
     const episode = `start-${this.#starts}`;

@@ -32,8 +32,11 @@ export const makeCommit = (options: {
   },
 });
 
-export const makeValidators = (addresses: readonly string[]): object => ({
-  validators: addresses.map((address) => ({ address })),
+export const makeValidators = (addresses: readonly string[], power?: number): object => ({
+  validators: addresses.map((address) => ({
+    address,
+    ...(power && { voting_power: String(power) }),
+  })),
   total: String(addresses.length),
 });
 

@@ -41,7 +41,7 @@ export class ChangingOperator {
     this.environment = new SimEnvironment(deployment);
     // The checker compares each approval with the configuration of its time.
     world.writeListeners.push(({ pk, after }) => {
-      if (pk !== itemKeys.config(validator) || !after) return;
+      if (pk !== itemKeys.config(world.config.id) || !after) return;
       world.validators[0].config = unmarshall(after)['config'] as ValidatorConfig;
     });
   }

@@ -81,11 +81,15 @@ export class SimDisk {
     this.full = true;
   }
 
-  /** Becomes a block-level copy of another disk. */
-  copyFrom(other: SimDisk): void {
+  clear(): void {
     this.#visible.clear();
     this.#durable.clear();
     this.#unsynced.clear();
+  }
+
+  /** Becomes a block-level copy of another disk. */
+  copyFrom(other: SimDisk): void {
+    this.clear();
     this.#changes = other.#changes;
     // The clone keeps two names of one file together.
     for (const [file, inode] of structuredClone(other.#durable)) {

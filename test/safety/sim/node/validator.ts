@@ -143,13 +143,28 @@ export class SimValidator {
         for (const listener of this.signatureListeners) listener(machine);
         if (key === this.key.publicKey) this.signatures.add(scheduler.nowMs, Number(duty.height));
       },
-      onOpening: (lease) => {
-        this.checker.onOpening(node.name, lease);
-      },
-      onDurable: (text) => {
-        this.checker.onDurable(node.name, text);
-      },
+      ...this.#observe(node),
     });
     return machine;
+  }
+
+  #observe({ name }: NodeConfig): Pick<MachineOptions, 'onOpening' | 'onDurable'> {
+    return {
+      onOpening: (lease) => {
+        this.checker.onOpening(name, lease);
+      },
+      onDurable: (text) => {
+        this.checker.onDurable(name, text);
+      },
+    };
+  }
+
+  /** Only for the machines of drivers/, whose signatures reach the checker in another way. */
+  takeMachines({ machines }: SimValidator): void {
+    for (const [id, machine] of machines) {
+      Object.assign(machine.options, { config: this.config }, this.#observe(machine.options.node));
+      this.machines.set(id, machine);
+    }
+    machines.clear();
   }
 }

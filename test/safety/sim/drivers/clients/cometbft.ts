@@ -189,8 +189,10 @@ class Hub implements Network {
         const isSigned = height <= firstHeight || this.#committed.has(height);
         return json({ result: makeCommit({ height, signer: isSigned ? address : null }) });
       }
-      case '/validators':
-        return json({ result: makeValidators(this.#isJailed ? [] : [address]) });
+      case '/validators': {
+        const power = this.#needsValidator ? 10 : undefined;
+        return json({ result: makeValidators(this.#isJailed ? [] : [address], power) });
+      }
       case '/consensus_state':
         return json(consensusState({ height: head + 1, ...(this.#lacksVote ? waiting : begun) }));
       default:
