@@ -85,9 +85,11 @@ const refuse = (code: ErrorCode, sentence: string, fix: string): NextStep => ({
 export const decideNextStep = (state: RecoveryState): NextStep => {
   const { lease, to, running, paused, validator } = state;
   if (running) {
-    // Assess prefers a standby to the holder.
-    const ours = running.to === to.id || (running.to === null && lease.holder !== to.id);
-    if (ours) return { step: 'follow', execution: running.execution };
+    // Assess prefers a standby to the holder, and chooses only one that is ready.
+    const mayChooseIt = running.to === null && lease.holder !== to.id;
+    if (mayChooseIt && state.notReady !== null) return { step: 'wait', reason: state.notReady };
+    if (mayChooseIt || running.to === to.id)
+      return { step: 'follow', execution: running.execution };
     const target = running.to ?? 'another node';
     return refuse(
       'RecoverRefused',

@@ -3,6 +3,7 @@ import { getChain } from '../../../chains/registries/chains.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { findUnavailability } from '../../../core/failover/placement/placement.ts';
+import { isStandbySigning } from '../../../core/failover/readiness/distinct-keys.ts';
 import { explainNotReady, moveKinds } from '../../../core/failover/readiness/standby.ts';
 import { tryParseJson } from '../../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../../core/safety/ids.ts';
@@ -31,6 +32,8 @@ export interface RecoveryReading {
   readonly floor: Watermark | null;
   /** The holder's name. */
   readonly from: string;
+  /** With distinct keys, the chain's signatures are then not the holder's. */
+  readonly isStandbySigning: boolean;
 }
 
 const executionInput = z.looseObject({ to: nodeId.optional(), notBefore: z.string().optional() });
@@ -118,6 +121,7 @@ export const readRecoveryState = async (
   const nodes = { heights, maxLag: config.policy.maxLag };
   return {
     from: node.name,
+    isStandbySigning: isStandbySigning(reports),
     // As if the fence were proven now. A later proof gives a higher one.
     floor: chooseStartingWatermark({
       before: lease.watermark ?? null,

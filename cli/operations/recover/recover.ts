@@ -2,7 +2,7 @@ import { withRetries } from '../../../adapters/aws/poll.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { durationMs } from '../../../core/safety/time.ts';
+import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { nodeLabel, parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { Prospect } from '../../../core/failover/readiness/proof-outlook.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
@@ -34,8 +34,7 @@ export interface RecoverOptions extends NewNodeOptions {
 }
 
 const pollMs = durationMs(6_000);
-/** Each poll also takes about four seconds to read the reports. */
-const maxPolls = 60;
+const waitMs = 600_000;
 
 type RecoveryProgress = Pick<JsonOutput<typeof recoverJson>, 'at'> &
   Partial<JsonOutput<typeof recoverJson>>;
@@ -90,12 +89,13 @@ const waitForNextStep = async (
   const { caller } = options;
   const isAlone = await mayActAlone(context, config);
   const read = () => readRecoveryState(context, config.id, { to: options.node, caller, isAlone });
+  const startedMs = context.clock.monotonicMs();
   for (let count = 1; ; count += 1) {
     const reading = await (count === 1 ? read() : withRetries(context, read));
     const next = decideNextStep(reading.state);
     if (count === 1) printFindings(context, { config, caller, isAlone }, reading);
     if (next.step !== 'wait') return { reading, next };
-    if (!options.wait || count >= maxPolls) {
+    if (!options.wait || elapsedMs(startedMs, context.clock.monotonicMs()) >= waitMs) {
       throw new BatonError(
         'CandidateNotReady',
         `${nodeLabel(config, options.node.id)} is not ready: ${next.reason}; nothing was started`,
@@ -214,7 +214,8 @@ export const recover = async (
       json: toJson(validator, node.name, { at: 'done', ...progress }),
     };
   }
-  if (next.step === 'start') {
+  // The proof makes a move safe. This check spares a holder that works from being fenced.
+  if (next.step === 'start' && !reading.isStandbySigning) {
     await requireSilentHolder(context, config, {
       signer: reading.from,
       ifSigning: {

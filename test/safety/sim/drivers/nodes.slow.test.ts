@@ -5,6 +5,9 @@ import { upgrade } from '../../../../cli/commands/upgrade/upgrade.ts';
 import { apply } from '../../../../cli/operations/apply/apply.ts';
 import type { Context } from '../../../../cli/operations/context.ts';
 import { addNodes } from '../../../../cli/operations/nodes/add.ts';
+import { recover } from '../../../../cli/operations/recover/recover.ts';
+import { validator } from '../enrolment.ts';
+import { advance } from '../unattended.ts';
 import { openAdmin } from './admin.ts';
 import { ChangingOperator } from './changes.ts';
 import { currentRelease, type ClientMachine } from './client-machine.ts';
@@ -12,23 +15,30 @@ import type { Deployment } from './deployment.ts';
 import { firstStart } from './events.ts';
 import { unmask } from './installer.ts';
 import { driverNames, models, type DriverName } from './models.ts';
-import { planEvent } from './plan.ts';
+import { planEvent, type Plan } from './plan.ts';
 import { settle, withDeployment } from './simulate.ts';
 
 /** The administrator's commands on every driver, against the model of the installer. */
 
+const minuteMs = 60_000;
+
 interface Scene {
   readonly deployment: Deployment;
+  /** Or the spare machine, if there is no standby. */
   readonly standby: ClientMachine;
-  /** Writes validators.yaml as it was at first. */
+  /** Writes `deployment.file`, which no command has edited. */
   readonly writeFile: () => { file: string; yes: true };
   /** @returns a refusal as its error. */
   readonly type: <T>(command: (context: Context) => Promise<T>) => Promise<T | Error>;
 }
 
-const run = (name: DriverName, use: (scene: Scene) => Promise<void>): Promise<void> =>
+const run = (
+  name: DriverName,
+  use: (scene: Scene) => Promise<void>,
+  setUp: Partial<Plan> = {},
+): Promise<void> =>
   withDeployment(
-    planEvent(models[name], firstStart, { seed: 1, setup: 'approve' }),
+    { ...planEvent(models[name], firstStart, { seed: 1, setup: 'approve' }), ...setUp },
     async (deployment) => {
       const { world, network, file } = deployment;
       const operator = new ChangingOperator(deployment);
@@ -36,7 +46,7 @@ const run = (name: DriverName, use: (scene: Scene) => Promise<void>): Promise<vo
       assert(await settle(deployment));
       await use({
         deployment,
-        standby: deployment.standby ?? assert.fail(),
+        standby: deployment.standby ?? deployment.spare ?? assert.fail(),
         writeFile: () => ({
           file: operator.environment.write('validators.yaml', JSON.stringify(file)),
           yes: true,
@@ -78,4 +88,43 @@ describe.for(driverNames)('%s', (name) => {
       });
       expect(standby.guardRelease).toBe(currentRelease);
     }));
+
+  test('recover replaces the only machine', () =>
+    run(
+      name,
+      async ({ deployment, standby, writeFile, type }) => {
+        const { world, holder, network, model, file } = deployment;
+        holder.crash('it is lost');
+        holder.destroyed = true;
+        file.validators[0].nodes.push(standby.options.node);
+        await type((context) => addNodes(context, [standby.name], writeFile()));
+        if (standby.runsOnStandby) deployment.startByHand(standby, 'start');
+        // With distinct keys, the new node signs before it is the holder.
+        if (model.hasDistinctKeys) await advance(world, network.setKeys?.(standby.name) ?? 0);
+        const options = { ...writeFile(), to: standby.name, reason: 'It is lost.', wait: true };
+        expect(await type((context) => recover(context, validator, options))).toMatchObject({
+          json: { status: 'SUCCEEDED' },
+        });
+        expect([deployment.holder.name, deployment.lastSigner?.name]).toEqual(['birch', 'birch']);
+      },
+      { nodes: 1, hasSpare: true },
+    ));
 });
+
+test('recover waits ten minutes for a node, and follows no failover that cannot choose it', () =>
+  run('cometbft', async ({ deployment, standby, writeFile, type }) => {
+    const { holder, world } = deployment;
+    holder.crash('it is lost');
+    holder.destroyed = true;
+    standby.systemd.stop();
+    // As Watch does, but often enough to meet every poll.
+    for (let atMs = 0; atMs < 5 * minuteMs; atMs += 1_000) world.startByVerdict(atMs);
+    const fromMs = deployment.nowMs;
+    const options = { ...writeFile(), to: standby.name, reason: 'It is lost.', wait: true };
+    await advance(world, 30_000);
+    expect(await type((context) => recover(context, validator, options))).toMatchObject({
+      code: 'CandidateNotReady',
+    });
+    expect(deployment.nowMs - fromMs).toBeGreaterThan(10 * minuteMs);
+    expect(deployment.nowMs - fromMs).toBeLessThan(12 * minuteMs);
+  }));
