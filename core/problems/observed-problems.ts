@@ -3,6 +3,7 @@ import {
   describeKmsFailure,
   findFeeChange,
   missingRequests,
+  type Observed,
 } from '../failover/readiness/observations.ts';
 import { endWithPeriod } from '../format.ts';
 import type { Finding } from './problem.ts';
@@ -12,7 +13,7 @@ import type { NodeView } from './nodes.ts';
 /** The problems in the guards' facts. What keeps a standby from signing is `StandbyNotReady`. */
 
 type Check = (
-  snapshot: ValidatorSnapshot,
+  snapshot: Observed,
   node: NodeConfig,
   /** The holder, or the first member of an active-active validator. */
   first: NodeConfig,
@@ -43,6 +44,8 @@ const checkRegistrations: Check = ({ guardFacts }, { id, name }) => {
   return { code: 'RegistrationRefused', text };
 };
 
+export const feeChecks: readonly Check[] = [checkFees, checkRegistrations];
+
 /** A silent guard's facts are as old as its report. */
 export const listObservedFindings = (
   snapshot: ValidatorSnapshot,
@@ -55,7 +58,7 @@ export const listObservedFindings = (
   const first = lease ? config?.nodes.find(({ id }) => id === lease.holder) : nodes[0];
   if (!first) return [];
   return nodes.flatMap((node) =>
-    [checkSigner, checkFees, checkRegistrations].flatMap((check) => {
+    [checkSigner, ...feeChecks].flatMap((check) => {
       const found = check(snapshot, node, first);
       return found ? [{ ...found, node: node.name, command: `baton doctor ${validator}` }] : [];
     }),

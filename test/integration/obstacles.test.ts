@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { itemKeys } from '../../adapters/aws/stores/items.ts';
-import { checkObstacles } from '../../cli/operations/checks/check-obstacles.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, birch, makeReport, robin, v } from '../support/core.ts';
@@ -128,7 +127,7 @@ test('a shared cause is one notice, which ends with its last validator and hides
   expect(await runMinutes(world, 2)).toMatchObject([{ page: shared[0]?.page, over: true }]);
 });
 
-test('a rehearsal that the table interrupts records nothing, and the doctor shows a refusal', async () => {
+test('a rehearsal that the table interrupts records nothing, and a refusal is reported', async () => {
   const world = makeHealthyWorld();
   const run = () => world.clock.run(rehearse({ rehearse: true }, world.deps(), never, remaining));
   world.down.add(itemKeys.vault(v));
@@ -138,7 +137,6 @@ test('a rehearsal that the table interrupts records nothing, and the doctor show
   world.table.put(itemKeys.vault(v), { box: 7 });
   await run();
   expect(await runMinutes(world, 15)).toMatchObject([{ cause: 'ReleaseRefused' }]);
-  expect(await checkObstacles(world, [v], never)).toMatchObject([{ state: 'fail', node: 'birch' }]);
 });
 
 test('the notice of the last validator resolves when it is retired', async () => {

@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { endDryRunCommand } from '../../../core/problems/obstacles/kinds.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Finding } from '../../operations/checks/finding.ts';
 
@@ -82,11 +83,18 @@ const findNodesStep = ({ fileNodes, file }: StageFacts): Position | undefined =>
     : { step: 'nodes-not-stored', next: `baton apply ${file} --prepare` };
 };
 
+/** A sentence that leads into a command says where and when to run it, so the two stay together. */
+const toNextStep = ({ sentence, next }: Finding): string | null =>
+  next !== null && sentence.endsWith(':') ? `${sentence} ${next}` : next;
+
 /** A failed check goes before the fences, whose test it would probably fail too. */
 const findChecksStep = (facts: StageFacts): Position | undefined => {
-  const others = facts.findings.filter(({ check }) => check !== 'fences');
+  // A dry run has a step of its own.
+  const others = facts.findings.filter(
+    ({ check, next }) => check !== 'fences' && next !== endDryRunCommand,
+  );
   const failed = others.find(({ state }) => state === 'fail');
-  if (failed) return { step: 'check-failed', next: failed.next };
+  if (failed) return { step: 'check-failed', next: toNextStep(failed) };
   const unknown = facts.findings.find(({ state }) => state === 'unknown');
   return unknown && { step: 'check-unknown', next: unknown.next };
 };

@@ -3,7 +3,7 @@ import { buildSteps, listStepAttempts } from '../../../core/view/steps.ts';
 import { findDowntimeMs } from '../../../core/view/downtime.ts';
 import type { StepView } from '../../../core/view/failover.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
-import type { Attempt } from '../../../core/failover/attempts.ts';
+import { hasYielded, type Attempt } from '../../../core/failover/attempts.ts';
 import { parseValidatorFromExecution } from '../../../core/failover/execution-names.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
@@ -18,6 +18,7 @@ import { formatEnding, findEnding } from '../../../core/view/signing-status.ts';
 import { formatNext } from '../../../core/format.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import type { Context } from '../../operations/context.ts';
+import { readValidatorStatus } from '../../operations/read-snapshots.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { formatPreconditions, findPreconditions } from './preconditions.ts';
 import type { explainJson } from './json.ts';
@@ -27,12 +28,22 @@ export { buildSteps, type StepView };
 
 interface Stored extends Named {
   readonly attempt: Attempt | undefined;
+  /** The advice at its end was for a state that has passed. */
+  readonly isOutdated: boolean;
 }
 
+/** False if the status cannot be read. */
+const hasRecovered = (context: Context, validator: ValidatorId): Promise<boolean> =>
+  readValidatorStatus(context, validator).then(
+    ({ health, phase }) => health === 'healthy' && phase === 'HELD',
+    logAndReturn(`Reading the status of ${validator}`, false),
+  );
+
 /** The table may be the very thing that is down, and the history explains enough without it. */
-const readStored = async ({ records }: Context, name: string): Promise<Stored> => {
+const readStored = async (context: Context, name: string): Promise<Stored> => {
+  const { records } = context;
   const validator = validatorId.safeParse(parseValidatorFromExecution(name)).data;
-  if (validator === undefined) return { config: undefined, attempt: undefined };
+  if (validator === undefined) return { config: undefined, attempt: undefined, isOutdated: false };
   const [stored, attempts] = await Promise.all([
     records
       .readConfig(validator)
@@ -41,10 +52,14 @@ const readStored = async ({ records }: Context, name: string): Promise<Stored> =
       .readAttempts(validator)
       .catch(logAndReturn(`Reading the attempts of ${validator}`, [])),
   ]);
-  return {
-    config: stored?.config,
-    attempt: attempts.find(({ execution }) => execution === name),
-  };
+  const attempt = attempts.find(({ execution }) => execution === name);
+  const isSuperseded = attempts.some(
+    (other) => attempt && other.startedMs > attempt.startedMs && other.move && !hasYielded(other),
+  );
+  // A switchover is still wanted while the validator signs.
+  const isFailover = attempt?.end !== undefined && attempt.planned !== true;
+  const isOutdated = isSuperseded || (isFailover && (await hasRecovered(context, validator)));
+  return { config: stored?.config, attempt, isOutdated };
 };
 
 /** @throws BatonError ValidatorUnknown, or InputInvalid if nothing has run for it. */
@@ -109,7 +124,7 @@ export const explain = async (
         : []),
       end,
       ...(hasEnding ? formatEnding(ending) : []),
-      ...(hasEnding && next !== null ? [formatNext(next)] : []),
+      ...(hasEnding && next !== null && !stored.isOutdated ? [formatNext(next)] : []),
       `For the current state: baton status ${parseValidatorFromExecution(execution)}`,
     ],
     redLines: attempts.filter(({ failed }) => failed).map(formatStep),

@@ -15,9 +15,12 @@ import {
   predictFailover,
   simulateAssess,
   hypotheticalCause,
+  type FailoverPrediction,
   type PredictionState,
 } from '../../../core/failover/assess/predict.ts';
 import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.ts';
+import type { ValidatorStatus } from '../../../core/view/status.ts';
+import { readValidatorStatus } from '../../operations/read-snapshots.ts';
 import { formatNext } from '../../../core/format.ts';
 
 export const scenarios = [
@@ -111,6 +114,20 @@ const describeNodes = (state: PredictionState) =>
     notReady: getReadiness(state, id, moveKinds.manual).reason,
   }));
 
+/** Assess would accept the request, but the status knows why the failover could not succeed. */
+const withBlocker = (
+  predicted: FailoverPrediction,
+  { obstacles }: ValidatorStatus,
+): Omit<FailoverPrediction, 'code'> & { readonly code: string | null } => {
+  const blocker = obstacles.find(({ blocks }) => blocks);
+  if (!blocker || predicted.answer === 'no') return predicted;
+  const { code, text: message, command: next } = blocker;
+  return { answer: 'no', to: null, proofs: [], code, message, next };
+};
+
+const formatObstacles = ({ obstacles }: ValidatorStatus): string[] =>
+  obstacles.flatMap(({ text, command }) => [text, formatNext(command)]);
+
 /**
  * `baton explain policy`: shows a validator's policy, its current state, and what Assess would
  * decide now. Changes nothing.
@@ -124,7 +141,8 @@ export const explainPolicy = async (
   const risk = describeRisk(config);
   const nodes = describeNodes(state);
   const outcomes = scenarios.map((scenario) => describeOutcome(state, scenario));
-  const failover = predictFailover(state, uncheckedFences);
+  const status = await readValidatorStatus(context, config.id);
+  const failover = withBlocker(predictFailover(state, uncheckedFences), status);
   const recent = getLimits(state, nowMs).failoversMs.length;
   return {
     lines: [
@@ -145,8 +163,9 @@ export const explainPolicy = async (
           ...(next === null ? [] : [formatNext(next)]),
         ];
       }),
-      // The outcomes already show a refusal.
+      // The outcomes or the obstacles show a refusal.
       ...(failover.to === null ? [] : [failover.message]),
+      ...formatObstacles(status),
       'This does not check the chain, or the stack’s DryRun and ApprovalRequired.',
     ],
     json: {
@@ -176,6 +195,7 @@ const explainPreconditions = async (
 ): Promise<CommandResult<typeof explainJson>> => {
   const state = await observeNamedValidator(context, name);
   const { verdict } = state;
+  const status = await readValidatorStatus(context, state.config.id);
   const assessments = scenarios.map((scenario) => assessScenario(state, scenario));
   // Only a switchover is refused by a drain in progress, and then skips that node's other checks.
   // `required` explains why a precondition was waived.
@@ -206,6 +226,7 @@ const explainPreconditions = async (
         );
         return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${formatPrecondition(precondition, state)}`;
       }),
+      ...formatObstacles(status),
       `For a failover, the verdict is assumed to be failing; Watch now reports ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
     ],
     json: {

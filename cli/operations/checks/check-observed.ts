@@ -1,9 +1,13 @@
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { getFirstHolder } from '../../../core/config/node-names.ts';
-import { findFeeChange, missingRequests } from '../../../core/failover/readiness/observations.ts';
+import {
+  describeKmsFailure,
+  missingRequests,
+} from '../../../core/failover/readiness/observations.ts';
 import { formatList } from '../../../core/format.ts';
 import type { FactsByNode, GuardFacts } from '../../../core/guard/facts.ts';
 import { formatRecipient, listRecipients } from '../../../core/guard/fee-recipients.ts';
+import { feeChecks } from '../../../core/problems/observed-problems.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { diagnose, fail, ok, type Diagnosis, type Finding } from './finding.ts';
 
@@ -40,14 +44,16 @@ const checkRequests = ({ dutyRequests }: GuardFacts, validator: string): Diagnos
   }
 };
 
-const checkKmsRoute = ({ kmsRoute }: GuardFacts, validator: string): Diagnosis => {
+const checkKmsRoute = (facts: GuardFacts, validator: string): Diagnosis => {
+  const { kmsRoute } = facts;
   if (kmsRoute === undefined) {
     const message = 'Its guard does not test its route to KMS.';
     return diagnose('unchecked', message, `baton upgrade ${validator}`);
   }
-  if (kmsRoute.state === 'failed') {
+  const failure = describeKmsFailure(facts);
+  if (failure !== null) {
     return fail(
-      `Its guard cannot use KMS, so it could not open the key: ${kmsRoute.cause}`,
+      `It would not sign: ${failure}`,
       'Let the node reach KMS in the same way as DynamoDB. Its guard tries again every minute.',
     );
   }
@@ -58,18 +64,11 @@ const checkKmsRoute = ({ kmsRoute }: GuardFacts, validator: string): Diagnosis =
 
 const checkFees = (state: ObservedState, node: NodeConfig): Diagnosis | undefined => {
   const { config, lease, guardFacts } = state;
-  const { feeRecipients, refusedRegistration } = guardFacts[node.id] ?? {};
+  const { feeRecipients } = guardFacts[node.id] ?? {};
   const guide = 'docs/guides/ethereum.md#fee-recipients-and-mev-boost';
   const signer = config.nodes.find(({ id }) => id === lease?.holder) ?? getFirstHolder(config);
-  const change = findFeeChange(guardFacts, { from: signer.id, to: node.id });
-  if (change !== null) {
-    const message = `Its fee recipients differ from those of ${signer.name}: ${change}.`;
-    return fail(message, `Give both clients the same ones: ${guide}`);
-  }
-  if (refusedRegistration !== undefined) {
-    const message = `Its guard refuses a registration: ${refusedRegistration}.`;
-    return fail(message, `Correct the client's fee recipient, or that list: ${guide}`);
-  }
+  const [fault] = feeChecks.flatMap((check) => check(state, node, signer) ?? []);
+  if (fault) return fail(fault.text, `See ${guide}`);
   if (!feeRecipients) return undefined;
   const { summary, doubt } = feeRecipients;
   const addresses = summary ? listRecipients(summary).map(formatRecipient) : [];

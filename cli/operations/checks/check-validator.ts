@@ -202,8 +202,9 @@ const checkSealedKey = (
   );
 };
 
-const restartHint = (validator: ValidatorId): string =>
-  `On that machine: ${getRestartCommand(validator)}`;
+/** A restart costs nothing before the enrolment. After it, check-status.ts has the advice. */
+const adviseOnSilence = ({ validator, isPrepared }: ValidatorReading): string =>
+  isPrepared ? `On that machine: ${getRestartCommand(validator)}` : `baton status ${validator}`;
 
 type NamedDiagnosis = [check: string, node: string | null, diagnosis: Diagnosis];
 
@@ -224,7 +225,8 @@ const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports):
   if (lease.phase !== 'HELD') {
     return diagnose('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
   }
-  if (!report) return diagnose('unknown', 'Its guard is not reporting.', restartHint(config.id));
+  if (!report)
+    return diagnose('unknown', 'Its guard is not reporting.', `baton status ${config.id}`);
   return report.armed && report.armedTerm === lease.releasedTerm
     ? ok(
         `It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`,
@@ -310,7 +312,7 @@ const checkNode = (
   reading: ValidatorReading,
 ): NamedDiagnosis[] => {
   const { id, name } = node;
-  const next = restartHint(reading.validator);
+  const next = adviseOnSilence(reading);
   const report = state.reports[id];
   if (!report || state.silent.includes(id)) {
     const reason = report ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';

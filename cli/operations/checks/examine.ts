@@ -15,10 +15,10 @@ import { checkDeployment } from './check-stack.ts';
 import { readDeployed, observe } from './read.ts';
 import { checkEndpoints } from './check-endpoints.ts';
 import { checkMonitored } from './check-monitored.ts';
-import { checkObstacles } from './check-obstacles.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
 import { checkPlacement } from './check-placement.ts';
 import { checkSharedMachines } from './check-shared-machines.ts';
+import { withStatuses } from './check-status.ts';
 import { checkWatchers } from './check-watchers.ts';
 
 /** What the checks have read and found. */
@@ -105,20 +105,21 @@ export const examine = async (
           ...checkPlacement(readings),
         ]
       : [];
-  const findings = [
+  const checked = [
     ...checkFleet(stack, nowMs),
     ...checkDeployment(deployed, nowMs),
     ...fleetFindings,
     ...dryRun,
     ...validators.findings,
-    ...(await checkObstacles(
-      context,
-      enrolled.map(({ id }) => id),
-      context.clock.timeout(readMs),
-    )),
     ...monitored.findings,
     ...(await checkEndpoints(context, allConfigs)),
   ];
+  const findings = await withStatuses(context, checked, {
+    readings,
+    monitored: monitored.snapshots,
+    isDryRun: dryRun.some(({ state }) => state === 'warn'),
+    keyState: observedValue(deployed.keyState),
+  });
   const isFleetKnown = 'value' in stack.fleet;
   return { findings, readings, monitored: monitored.snapshots, isFleetKnown };
 };

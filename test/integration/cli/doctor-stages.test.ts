@@ -119,7 +119,7 @@ test('names the next command at each step from an empty stack to a drilled valid
     },
     stack: { parameters: async () => ({ DryRun: 'true' }) },
   });
-  await expectStage(0, 'protect', 'dry-run', 'DryRun=false');
+  await expectStage(7, 'protect', 'dry-run', 'DryRun=false');
   await batonText('doctor');
   expect(linesWith(text, 'DryRun=true')).toMatchSnapshot();
   set({ stack: {} });

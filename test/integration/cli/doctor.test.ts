@@ -60,14 +60,20 @@ describe('doctor', () => {
   test('succeeds for a validator that could fail over, and changes nothing', async () => {
     await enrolHealthy();
     const before = await leases().read(hub);
+    // `chain` warns because no Watch runs here.
     expect(await baton('doctor', 'hub-1', '--vault')).toBe(0);
     expect([
       checksInState('fail'),
       checksInState('unknown'),
       checksInState('unchecked'),
       checksInState('warn'),
-    ]).toEqual([[], [], ['machine-loss'], ['alert-test', 'drill', 'fences', 'outage', 'region']]);
-    expect(printedJson['counts']).toEqual({ ok: 39, warn: 5, fail: 0, unknown: 0, unchecked: 1 });
+    ]).toEqual([
+      [],
+      [],
+      ['machine-loss'],
+      ['alert-test', 'drill', 'fences', 'outage', 'region', 'chain'],
+    ]);
+    expect(printedJson['counts']).toEqual({ ok: 38, warn: 6, fail: 0, unknown: 0, unchecked: 1 });
     expect(await leases().read(hub)).toEqual(before);
   });
   test('warns about an untested client, and fails a setting that stops a standby', async () => {
@@ -115,6 +121,7 @@ describe('doctor', () => {
     await baton('pause', 'hub-1');
     expect(await baton('doctor', 'hub-1')).toBe(0);
     expect(checksInState('warn').toSorted()).toEqual([
+      'chain',
       'drill',
       'failover',
       'fences',
@@ -237,8 +244,9 @@ describe('doctor', () => {
       'agent birch',
       'machine amber',
       'machine birch',
+      'failover',
     ]);
-    expect(checksInState('unchecked')).toEqual(['subscriptions', 'key', 'machine-loss', 'chain']);
+    expect(checksInState('unchecked')).toEqual(['subscriptions', 'key', 'machine-loss']);
   });
   test('fails if Watch cannot observe the chain', async () => {
     await enrolHealthy();

@@ -29,18 +29,20 @@ import type { StackFacts, ValidatorFacts } from '../../../cli/operations/stack/s
 import { checkWatchers } from '../../../cli/operations/checks/check-watchers.ts';
 import { exitCodes } from '../../../cli/io/exit-codes.ts';
 import { noProofPrefix } from '../../../core/compat/legacy-text.ts';
-import { getNoteShard } from '../../../core/fleet/survey-shards.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
-import { FakeWorld, never } from '../../support/deps.ts';
+import { FakeWorld } from '../../support/deps.ts';
 import { createHealthyStack } from '../../support/cli/healthy-stack.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { makeAssessInput } from '../../support/assess.ts';
 import { uncheckedFences } from '../../../core/failover/readiness/proof-outlook.ts';
 import { checkFailover } from '../../../cli/operations/checks/check-failover.ts';
-import { checkObstacles } from '../../../cli/operations/checks/check-obstacles.ts';
-import { itemKeys } from '../../../adapters/aws/stores/items.ts';
+import {
+  problemChecks,
+  statusCheck,
+  surveyCheck,
+} from '../../../cli/operations/checks/problem-checks.ts';
 import { checkFleet, overdueDays } from '../../../cli/operations/checks/check-fleet.ts';
 
 /** docs/reference/doctor.md explains exactly the checks that exist. */
@@ -110,8 +112,6 @@ test('names every check, in order', async () => {
     stackReader: createHealthyStack(),
     profiles: { read: async () => ({}), inUse: () => undefined, identify: async () => robin },
   });
-  const unsurveyed = new FakeWorld();
-  unsurveyed.down.add(itemKeys.survey(getNoteShard(v)));
   const checks = [
     // The page lists the checks of people next to `caller`.
     ...stack.toSpliced(2, 0, ...people.findings),
@@ -135,7 +135,8 @@ test('names every check, in order', async () => {
       { nowMs: epochMs(1), chains: registry },
     ),
     ...checkFailover(makeAssessInput(), uncheckedFences),
-    ...(await checkObstacles(unsurveyed.deps(), [v], never)),
+    { check: surveyCheck },
+    { check: statusCheck },
     checkMachineLoss({ config, confirmedSwitches: [] }, []),
     ...checkSwitches({
       confirmedSwitches: [],
@@ -165,6 +166,10 @@ test('names every check, in order', async () => {
   ];
   const names = [...new Set(checks.map(({ check }) => check))];
   expect(rows.filter((name) => !healthStates.some((state) => state === name))).toEqual(names);
+});
+test('names the checks that show the problems of the status', () => {
+  const named = Object.values(problemChecks).flatMap(({ check, foundBy }) => [check, ...foundBy]);
+  expect([...rows, 'monitoring']).toEqual(expect.arrayContaining(named));
 });
 test('names every step of the stages', () => {
   for (const step of stepNames) expect(text).toContain(`\`${step}\``);

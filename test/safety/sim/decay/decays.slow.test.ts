@@ -1,14 +1,25 @@
 import { expect, test, vi, onTestFinished } from 'vitest';
 import { Directory } from '../../../../adapters/aws/directory.ts';
+import { doctor } from '../../../../cli/commands/doctor/doctor.ts';
+import { explainPolicy } from '../../../../cli/commands/explain/policy.ts';
+import { status } from '../../../../cli/commands/status/status.ts';
+import { exitCodes } from '../../../../cli/io/exit-codes.ts';
+import type { Context } from '../../../../cli/operations/context.ts';
+import { fenceTest } from '../../../../cli/operations/fence-test/fence-test.ts';
 import { isObstacleCode } from '../../../../core/problems/obstacles/kinds.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../../../core/view/status.ts';
 import { readSnapshot } from '../../../../functions/queries/snapshot.ts';
 import { amber } from '../../../support/core.ts';
 import { never } from '../../../support/deps.ts';
 import type { Published } from '../cloud/topic.ts';
+import {
+  findContradiction,
+  type ExplainJson,
+  type StatusJson,
+} from '../drivers/obedient/agreement.ts';
 import { listHolders, startFleet } from '../fleet.ts';
 import { startDrain } from '../machines/commands.ts';
-import { robin } from '../operators.ts';
+import { jo, robin } from '../operators.ts';
 import { advance } from '../unattended.ts';
 import type { World } from '../world.ts';
 import {
@@ -44,6 +55,52 @@ const readStatus = async (world: World): Promise<ValidatorStatus> => {
   const snapshot = readSnapshot(sources, world.config.id, never);
   await advance(world, 2_000);
   return buildValidatorStatus(await snapshot);
+};
+
+const type = async <T>(
+  world: World,
+  command: (context: Context) => Promise<T>,
+  by: string = robin,
+): Promise<T> => {
+  let isDone = false;
+  // The doctor reads the SSM documents from disk.
+  world.scheduler.fileUsers += 1;
+  const result = command(world.operators.createContext(by));
+  void Promise.allSettled([result]).then(() => (isDone = true));
+  await advance(world, continuousMs, () => isDone);
+  world.scheduler.fileUsers -= 1;
+  return result;
+};
+
+/** Types the notice's command, unless that is the repair, and the other views. */
+const expectExplained = async (world: World, decay: Decay, notice: string): Promise<void> => {
+  const { id } = world.config;
+  const vault = notice.includes(`baton doctor ${id} --vault`);
+  const shown = (await type(world, (context) => status(context, id))).json as StatusJson;
+  const examined = await type(
+    world,
+    (context) => doctor(context, id, { vault }),
+    vault ? jo : robin,
+  );
+  const explained = await type(world, (context) => explainPolicy(context, id));
+  const { findings } = examined.json;
+  const rows = findings.filter(({ check, state }) => check === decay.check && state !== 'ok');
+  const raised = decay.cause === 'ApproversUnchecked' ? /unchecked/ : /warn|fail/;
+  expect(rows[0]?.state).toMatch(raised);
+  // Neither sends the operator round in a circle.
+  expect(rows[0]?.next).not.toMatch(/^baton (status|doctor)/);
+  expect(
+    rows.map(({ sentence, next }) => `${sentence}\nnext: ${next}`).join('\n'),
+  ).toMatchSnapshot();
+  expect(findContradiction(shown, examined.json, explained.json as ExplainJson)).toBeNull();
+  const [{ obstacles = [], paused }] = shown.validators as [StatusJson['validators'][number]];
+  if (obstacles.some(({ blocks }) => blocks)) {
+    expect(examined.exitCode).toBe(paused ? exitCodes.done : exitCodes.notFit);
+  }
+  if (decay.cause === 'StopFenceFailed' || decay.cause === 'PowerFenceFailed') {
+    const tested = await type(world, (context) => fenceTest(context, id, {}));
+    expect(tested.exitCode).toBe(exitCodes.notFit);
+  }
 };
 
 /** Runs the first and the last quarter of an hour of the decay's reporting time. */
@@ -87,6 +144,7 @@ test.each(decays)('$name: is reported in time, shown, and resolved', async (deca
   // After a skip, the survey polls the guards before it writes its metrics.
   await advance(world, 20_000);
   expect(world.lambda.metrics.get('CannotFailOver')).toBe(obstacles.length === 0 ? 0 : 1);
+  await expectExplained(world, decay, message);
 
   await applyRepair(world, repair);
   expect(listOpenCauses(world)).toEqual([]);

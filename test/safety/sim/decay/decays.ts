@@ -18,6 +18,8 @@ export type Repair = () => void;
 export interface Decay {
   readonly name: string;
   readonly cause: ProblemCode;
+  /** The check of `baton doctor` that shows it. */
+  readonly check: string;
   /** From its beginning to its notice, on the wall clock. */
   readonly withinMs: number;
   /** Strikes the stack, or the first validator and its current standby. */
@@ -75,6 +77,7 @@ export const decays: readonly Decay[] = [
   {
     name: "the standby's node dies",
     cause: 'StandbyNotReady',
+    check: 'ready',
     withinMs: continuousMs,
     begin: (world) => {
       const standby = getStandby(world);
@@ -88,12 +91,14 @@ export const decays: readonly Decay[] = [
   {
     name: 'the standby loses its access to AWS',
     cause: 'StandbyNotReady',
+    check: 'guard',
     withinMs: continuousMs,
     begin: (world) => change(getStandby(world).host, 'line', { ...connected, out: false }),
   },
   {
     name: 'the standby stays on an old binary',
     cause: 'ClientOutdated',
+    check: 'survey',
     withinMs: continuousMs,
     begin: (world) =>
       reportClient(world, getStandby(world).id, { release: { ...release, version: '0.38.9' } }),
@@ -101,6 +106,7 @@ export const decays: readonly Decay[] = [
   {
     name: "the holder's client gets a setting that stops a takeover",
     cause: 'ClientSetting',
+    check: 'client-settings',
     withinMs: continuousMs,
     begin: (world) =>
       reportClient(world, world.lease().holder, {
@@ -111,6 +117,7 @@ export const decays: readonly Decay[] = [
   {
     name: "the standby's guard uses another table",
     cause: 'TableReplaced',
+    check: 'survey',
     withinMs: continuousMs,
     begin: (world) => {
       const pk = itemKeys.rest(world.config.id, getStandby(world).id);
@@ -120,24 +127,28 @@ export const decays: readonly Decay[] = [
   {
     name: 'the custody key is disabled',
     cause: 'CustodyKeyDisabled',
+    check: 'custody-key',
     withinMs: continuousMs,
     begin: ({ kms }) => change(kms, 'keyState', 'Disabled'),
   },
   {
     name: 'the custody key is scheduled for deletion',
     cause: 'CustodyKeyDeleted',
+    check: 'custody-key',
     withinMs: continuousMs,
     begin: ({ kms }) => change(kms, 'keyState', 'PendingDeletion'),
   },
   {
     name: 'DryRun is on again',
     cause: 'DryRun',
+    check: 'dry-run',
     withinMs: continuousMs,
     begin: ({ lambda }) => change(lambda.settings, 'dryRun', true),
   },
   {
     name: 'the breaker stays open',
     cause: 'FleetFrozen',
+    check: 'breaker',
     withinMs: continuousMs,
     begin: (world) => {
       suspectAfter(world, 0);
@@ -147,6 +158,7 @@ export const decays: readonly Decay[] = [
   {
     name: 'the last approver leaves',
     cause: 'NoApprover',
+    check: 'approvers',
     withinMs: continuousMs,
     begin: ({ iam }) =>
       change(
@@ -158,24 +170,28 @@ export const decays: readonly Decay[] = [
   {
     name: 'all vantages but one are lost',
     cause: 'VantagesLost',
+    check: 'chain',
     withinMs: continuousMs,
     begin: (world) => loseVantages(world, world.config.vantages.length - 1),
   },
   {
     name: 'every vantage is lost',
     cause: 'VantagesLost',
+    check: 'chain',
     withinMs: continuousMs,
     begin: (world) => loseVantages(world, Infinity),
   },
   {
     name: 'the schedule of Watch stops',
     cause: 'WatchStopped',
+    check: 'survey',
     withinMs: continuousMs,
     begin: (world) => include(world.stoppedSchedules, 'Watch'),
   },
   {
     name: 'a pause is forgotten',
     cause: 'Paused',
+    check: 'pause',
     withinMs: dayMs,
     begin: (world) => {
       const { records, clock } = world.operators.createContext(robin);
@@ -186,6 +202,7 @@ export const decays: readonly Decay[] = [
   {
     name: 'the sealed key is damaged',
     cause: 'ReleaseRefused',
+    check: 'survey',
     withinMs: dayMs,
     begin: (world) =>
       replaceItem(world, itemKeys.vault(world.config.id), { box: 'Ym94', dataKey: 'a2V5' }),
@@ -193,36 +210,42 @@ export const decays: readonly Decay[] = [
   {
     name: 'the sealed key is deleted',
     cause: 'ReleaseRefused',
+    check: 'survey',
     withinMs: dayMs,
     begin: (world) => replaceItem(world, itemKeys.vault(world.config.id), null),
   },
   {
     name: 'the survey loses its right to read IAM',
     cause: 'ApproversUnchecked',
+    check: 'survey',
     withinMs: continuousMs,
     begin: ({ iam }) => change(iam, 'isDenied', true),
   },
   {
     name: "the holder's SSM agent dies",
     cause: 'StopFenceFailed',
+    check: 'fences',
     withinMs: dayMs,
     begin: (world) => withFenceTest(world, include(world.ssm.deadAgents, world.lease().holder)),
   },
   {
     name: 'the right to cut the power is revoked',
     cause: 'PowerFenceFailed',
+    check: 'fences',
     withinMs: dayMs,
     begin: (world) => withFenceTest(world, change(world.ec2, 'deniesStops', true)),
   },
   {
     name: 'the schedule of the fence test stops',
     cause: 'FenceTestOverdue',
+    check: 'fences',
     withinMs: dayMs,
     begin: (world) => withFenceTest(world, include(world.stoppedSchedules, 'FenceTest')),
   },
   {
     name: 'the schedule of the rehearsal stops',
     cause: 'RehearsalOverdue',
+    check: 'survey',
     withinMs: dayMs,
     begin: (world) => include(world.stoppedSchedules, 'Rehearsal'),
   },
