@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { endDryRunCommand } from '../../../core/problems/obstacles/kinds.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import type { Finding } from '../../operations/checks/finding.ts';
+import { joinInstruction, type Finding } from '../../operations/checks/finding.ts';
 
 /** Decides which stage a validator is in, and its next command. Pure: read-stages.ts does the I/O. */
 
@@ -83,10 +83,6 @@ const findNodesStep = ({ fileNodes, file }: StageFacts): Position | undefined =>
     : { step: 'nodes-not-stored', next: `baton apply ${file} --prepare` };
 };
 
-/** A sentence that leads into a command says where and when to run it, so the two stay together. */
-const toNextStep = ({ sentence, next }: Finding): string | null =>
-  next !== null && sentence.endsWith(':') ? `${sentence} ${next}` : next;
-
 /** A failed check goes before the fences, whose test it would probably fail too. */
 const findChecksStep = (facts: StageFacts): Position | undefined => {
   // A dry run has a step of its own.
@@ -94,7 +90,7 @@ const findChecksStep = (facts: StageFacts): Position | undefined => {
     ({ check, next }) => check !== 'fences' && next !== endDryRunCommand,
   );
   const failed = others.find(({ state }) => state === 'fail');
-  if (failed) return { step: 'check-failed', next: toNextStep(failed) };
+  if (failed) return { step: 'check-failed', next: joinInstruction(failed) ?? failed.next };
   const unknown = facts.findings.find(({ state }) => state === 'unknown');
   return unknown && { step: 'check-unknown', next: unknown.next };
 };

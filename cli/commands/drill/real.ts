@@ -23,6 +23,7 @@ import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult, JsonOutput } from '../../io/output.ts';
 import { computeTimings, type Timings } from '../../operations/timings.ts';
 import { runChecks } from '../../operations/checks/examine.ts';
+import { joinInstruction } from '../../operations/checks/finding.ts';
 import { followExecution, requireNodeId } from '../../operations/move/failover.ts';
 import type { drillJson } from './json.ts';
 import { requireValidatorState } from '../../../functions/queries/validator-state.ts';
@@ -172,7 +173,8 @@ const requireFit = async (context: Context, validator: ValidatorId): Promise<voi
       ({ state, check }) => state === 'unknown' && !infrastructureChecks.includes(check),
     );
   if (!problem) return;
-  const { check, node, sentence } = problem;
+  const { check, node } = problem;
+  const sentence = joinInstruction(problem) ?? problem.sentence;
   throw refused(
     `a failover could not succeed now: ${check}${node === null ? '' : ` of ${node}`}: ${sentence}`,
     `baton doctor ${validator}`,

@@ -38,6 +38,13 @@ export const diagnose = (state: HealthState, sentence: string, next: string): Di
 });
 export const fail = (sentence: string, next: string): Diagnosis => diagnose('fail', sentence, next);
 
+/**
+ * A sentence that leads into its command says where and when to run it, so neither may be quoted
+ * alone. Null for any other sentence.
+ */
+export const joinInstruction = ({ sentence, next }: Diagnosis): string | null =>
+  next !== null && sentence.endsWith(':') ? `${sentence} ${next}` : null;
+
 /** A refusal becomes a row of the table, so that the operator sees every problem at once. */
 export const attempt = async (check: () => Promise<Diagnosis>): Promise<Diagnosis> => {
   try {
