@@ -60,6 +60,7 @@ const createLeaseGuard = (
         clock: systemClock,
         reporter,
         privateKey: loadPrivateKey(peers.keyFile),
+        publishFacts: parts.publishFacts,
         log,
       }),
     clock: systemClock,

@@ -7,6 +7,7 @@ import {
   type MoveSubject,
 } from '../failover/assess/plan-moves.ts';
 import { hasDistinctKeys } from '../failover/readiness/distinct-keys.ts';
+import { describeReliance, maySignOnPromises } from '../guard/peer-reliance.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import { endClaim, isEnded } from '../safety/lease.ts';
 import { getRetryCommand, type ExcludedNodes, type ListPurpose } from './record.ts';
@@ -34,6 +35,7 @@ export interface MachineFacts {
 export const obstacleCodes = [
   ...blockedMoveCodes,
   'StillHolds',
+  'SignsOnPromises',
   'MoveUnderWay',
   'Unreadable',
   'TableRestored',
@@ -66,6 +68,7 @@ export const needsDetails = (
   !isPrepared &&
   (config.custody === 'gate' ||
     hasDistinctKeys(config) ||
+    config.policy.onControlPlaneLoss === 'ask' ||
     (lease !== undefined && isOn(drain, lease.holder)));
 
 type ObstacleCause = Omit<DrainObstacle, 'validator'>;
@@ -154,11 +157,25 @@ const checkActiveStandby = (
   };
 };
 
+const checkPromises = (tenant: Tenant, { drain }: Scope): ObstacleCause | null => {
+  const { config, lease } = tenant;
+  const peer = drain.machines.find(({ id }) => maySignOnPromises(tenant, id));
+  if (!lease || !peer) return null;
+  return {
+    code: 'SignsOnPromises',
+    message: `${describeReliance(config, lease.holder, peer.id)}.`,
+    next: `baton status ${config.id}`,
+  };
+};
+
 const checkTenant = (tenant: Tenant, scope: Context): ObstacleCause | null => {
   if (tenant.isPrepared) return checkPrepared(tenant, scope);
   if (tenant.config.custody === 'gate') return checkMember(tenant, scope);
   return (
-    checkLease(tenant, scope) ?? checkActiveStandby(tenant, scope) ?? checkFailover(tenant, scope)
+    checkLease(tenant, scope) ??
+    checkActiveStandby(tenant, scope) ??
+    checkFailover(tenant, scope) ??
+    checkPromises(tenant, scope)
   );
 };
 

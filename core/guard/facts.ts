@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { nodeId } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
 import { feeRecipients } from './fee-recipients.ts';
 
@@ -33,6 +34,12 @@ export const guardFacts = z.object({
   feeRecipients: fact(feeRecipients),
   /** Why the guard refuses a key's registration with the relays. */
   refusedRegistration: fact(line),
+  /** Policy `ask`: the key with which this guard signs promises, and the peers in its file. */
+  peers: fact(
+    z.object({ publicKey: line, nodes: z.array(z.object({ node: nodeId, publicKey: line })) }),
+  ),
+  /** Policy `ask`: this guard has given a promise that has not expired. */
+  isPromising: fact(z.boolean()),
 });
 export type GuardFacts = z.infer<typeof guardFacts>;
 

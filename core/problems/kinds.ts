@@ -183,6 +183,8 @@ const kinds = {
   SignerAtRisk: { ...notice, concern: 'at risk on a signing node' },
   FeeRecipientsDiffer: { ...notice, concern: 'paying different addresses' },
   RegistrationRefused: { ...notice, concern: 'not registered with the relays' },
+  PeersDiffer: { ...notice, concern: 'short of peers for an outage' },
+  PeerSilent: { ...notice, concern: 'missing a peer for an outage' },
   CompanionDown: {
     ...page,
     concern: 'missing a companion service',

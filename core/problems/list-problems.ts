@@ -11,6 +11,7 @@ import { listObservedFindings } from './observed-problems.ts';
 import { listObstacleFindings } from './obstacles/findings.ts';
 import { expectedForMs, type Sightings } from './obstacles/obstacle.ts';
 import { getPauseEndMs } from './pause.ts';
+import { listPeerFindings } from './peer-problems.ts';
 import { toProblem, type Finding, type Problem } from './problem.ts';
 import { listSignerRisks } from './signer-risks.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -122,6 +123,7 @@ export const listProblems = (
     ...(selectShown(problems).length === 0 ? listOtherRefusal(snapshot, evaluation) : []),
     ...(main ? [] : listWithdrawal(snapshot)),
     ...listObservedFindings(snapshot, judged),
+    ...listPeerFindings(snapshot, judged),
     ...listCompanionFindings(snapshot.companions ?? {}, nodes),
     ...listDutyFindings(duty, { isInactive: health === 'inactive', pause: snapshot.pause }),
   ]);

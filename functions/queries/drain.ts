@@ -125,10 +125,13 @@ export const readMachineFacts = async (
   const tenants = await readEach([...concerned.keys()], async (validator) => {
     const entry = concerned.get(validator) as NodesConfig;
     const tenant = { ...entry, lease: await sources.lease.read(validator, signal) };
-    if (!needsDetails(drain, tenant)) {
-      return { ...tenant, failsOverTo: await readFailoverTarget(sources, tenant, signal) };
-    }
-    return { ...tenant, ...(await readDetails(sources, tenant, signal)) };
+    const hasDetails = needsDetails(drain, tenant);
+    const isStandby = tenant.lease !== undefined && !machines.has(tenant.lease.holder);
+    return {
+      ...tenant,
+      ...(isStandby && { failsOverTo: await readFailoverTarget(sources, tenant, signal) }),
+      ...(hasDetails && (await readDetails(sources, tenant, signal))),
+    };
   });
   const needsLoads = tenants.found.some(
     (tenant) => needsDetails(drain, tenant) && tenant.config.nodes.some(({ capacity }) => capacity),

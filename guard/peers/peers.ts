@@ -1,4 +1,5 @@
 import type { KeyObject } from 'node:crypto';
+import type { PublishFacts } from '../../core/guard/facts.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import {
   respondToRequest,
@@ -10,7 +11,7 @@ import {
 import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { toPublicKey } from '../../adapters/os/ed25519.ts';
+import { getRawPublicKey, toPublicKey } from '../../adapters/os/ed25519.ts';
 import type { GuardConfig } from '../config/config.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { Reporter } from '../reporting/reporter.ts';
@@ -42,6 +43,7 @@ export interface PeersOptions {
   readonly reporter: Pick<Reporter, 'writer' | 'promises' | 'recordPromises' | 'lastReport'>;
   readonly privateKey: KeyObject;
   readonly log: (message: string) => void;
+  readonly publishFacts?: PublishFacts | undefined;
 }
 
 const pollIntervalMs = durationMs(100);
@@ -50,6 +52,8 @@ export class Peers {
   readonly #options: PeersOptions;
   readonly #nodes: ReadonlyMap<NodeId, Peer>;
   #lastMessage = '';
+  /** Unlike the reporter's promises, this leaves out those that a new guard must assume. */
+  #promisingUntilMs = -Infinity;
 
   constructor(options: PeersOptions) {
     this.#options = options;
@@ -68,10 +72,16 @@ export class Peers {
 
   /** Rejects if it cannot listen. */
   async run(view: GuardView, signal: AbortSignal): Promise<void> {
-    const { clock, config } = this.#options;
+    const { clock, config, privateKey, publishFacts } = this.#options;
+    publishFacts?.({
+      peers: {
+        publicKey: getRawPublicKey(privateKey).toString('base64'),
+        nodes: config.peers.nodes.map(({ node, publicKey }) => ({ node, publicKey })),
+      },
+    });
     const server = new PeerServer({
       clock,
-      privateKey: this.#options.privateKey,
+      privateKey,
       keys: new Map([...this.#nodes].map(([node, { publicKey }]) => [node, publicKey])),
       timeoutMs: config.timing.readTimeoutMs,
       respond: (request) => this.#respond(view, request),
@@ -80,6 +90,7 @@ export class Peers {
     let lastRoundMs = null;
     while (!signal.aborted) {
       const now = clock.monotonicMs();
+      publishFacts?.({ isPromising: now < this.#promisingUntilMs });
       const due = lastRoundMs === null || elapsedMs(lastRoundMs, now) >= config.timing.pollMs;
       if (due && view.readFailed() && maySign(view.hold(), now)) {
         lastRoundMs = now;
@@ -109,6 +120,9 @@ export class Peers {
       clock.monotonicMs(),
     );
     if (promises !== null) reporter.recordPromises(promises);
+    if (response.outcome === 'promised') {
+      this.#promisingUntilMs = clock.monotonicMs() + request.promiseMs;
+    }
     return response;
   }
 

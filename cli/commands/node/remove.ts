@@ -4,6 +4,7 @@ import { hasId } from '../../../core/config/draft.ts';
 import { listDrainedMachines } from '../../../core/drain/record.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { getKeyState } from '../../../core/failover/readiness/own-key.ts';
+import { formatPeersRepair } from '../../../core/problems/peer-problems.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import { listPrepared } from '../../../functions/queries/monitored.ts';
@@ -12,6 +13,7 @@ import { readNodesConfig } from '../../../functions/queries/validator.ts';
 import { requireRemovable } from '../../operations/admission/handed-over.ts';
 import { type Context, requireYes } from '../../operations/context.ts';
 import { sendDrainRequest } from '../../operations/drain/request.ts';
+import { formatFileOption } from '../../operations/draft/next-steps.ts';
 import { endLease } from '../../operations/retire/end-lease.ts';
 import {
   type Admin,
@@ -41,6 +43,7 @@ import {
   type PreparedRemoval,
 } from './remove-prepared.ts';
 import { deploySite, machineRole, listSites } from '../../operations/nodes/sites.ts';
+import { requireGuardIsSpare } from '../../operations/nodes/spare-guard.ts';
 import { runStep } from '../../operations/nodes/step.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { diffValidator } from '../../operations/plan/changes.ts';
@@ -183,6 +186,7 @@ const removeGuard = async (
   const label = entryLabel(entry);
   // The prompt and the deployments take time, during which a custodian may enrol it.
   await requireStandby(admin, entry);
+  if (!gone) await requireGuardIsSpare(admin, entry);
   await runStep(admin, `${label}: 1/3 removing it from the stored configuration`, () =>
     removeFromConfig(admin, entry),
   );
@@ -199,6 +203,22 @@ const removeFromFile = async (admin: Admin, entry: NodeEntry, file: string): Pro
   const stored = await readNodesConfig(admin, entry.config.id);
   const isDropped = stored !== undefined && (await dropEntry(file, entry, stored.config.holder));
   return isDropped ? [] : [`  Remove ${entryLabel(entry)} from ${file}.`];
+};
+
+/** The validators whose holder asks a removed node for promises, until its next term. */
+const listStillAsking = async (
+  context: Context,
+  entries: readonly NodeEntry[],
+): Promise<ValidatorId[]> => {
+  const asking = new Set<ValidatorId>();
+  for (const { config, node } of entries) {
+    if (config.policy.onControlPlaneLoss !== 'ask') continue;
+    const lease = await context.lease.read(config.id);
+    if (!lease || (await context.records.past.retirement(config.id))) continue;
+    const report = await context.records.readReport(config.id, lease.holder);
+    if (report?.asks?.includes(node.id)) asking.add(config.id);
+  }
+  return [...asking];
 };
 
 interface Unenrolled {
@@ -322,8 +342,16 @@ export const removeNodes = async (
         : `${id} has no nodes now. Remove its holder, nodes, custody and kmsKey from ${options.file}.`,
     );
   }
+  const asking = await listStillAsking(admin, entries);
+  for (const id of asking) {
+    lines.push(
+      `${id} would now stop in an outage of AWS, because its holder still needs the removed node's promise. The next step repairs that, and interrupts signing for a few seconds.`,
+    );
+  }
+  const repairs = asking.map((id) => formatPeersRepair(id) + formatFileOption(options.file));
   return {
     lines,
+    ...(repairs.length > 0 && { next: repairs.join(' && ') }),
     json: {
       nodes: entries.map(({ config, node }) => ({
         validator: config.id,

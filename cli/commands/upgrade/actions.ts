@@ -20,6 +20,7 @@ import {
   runJob,
 } from '../../operations/nodes/installer.ts';
 import { requireAgent } from '../../operations/nodes/agents.ts';
+import { requireGuardIsSpare } from '../../operations/nodes/spare-guard.ts';
 import { pollUntil, runStep } from '../../operations/nodes/step.ts';
 import type { ClientTarget } from './client.ts';
 import { type RollActions, upgradeStopped } from './roll.ts';
@@ -178,6 +179,7 @@ export const createRollActions = (
       runStep(admin, `${entryLabel({ config, node })}: upgrading (${position})`, async () => {
         const stop = role === 'holder' ? 'yes' : 'no';
         const installed = await inspect(node);
+        if (role === 'standby') await requireGuardIsSpare(admin, { config, node });
         if (isGuardDue(installed)) {
           await runJob(
             admin,

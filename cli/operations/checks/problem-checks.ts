@@ -62,6 +62,8 @@ export const problemChecks: Readonly<Record<ProblemCode, ProblemCheck>> = {
   SignerAtRisk: own(['kms-route', 'duty-requests'], { state: 'fail' }),
   FeeRecipientsDiffer: own(['fee-recipients'], { state: 'fail' }),
   RegistrationRefused: own(['fee-recipients'], { state: 'fail' }),
+  PeersDiffer: stored('outage'),
+  PeerSilent: stored('outage'),
   CompanionDown: own(['companions']),
   CompanionFault: own(['companions']),
 

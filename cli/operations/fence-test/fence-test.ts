@@ -12,6 +12,7 @@ import { listWithNodes } from '../../../functions/queries/monitored.ts';
 import { requireTestCut } from '../../../functions/queries/test-cut.ts';
 import { requireNodesConfig } from '../../../functions/queries/validator.ts';
 import { nodeLabel, parseValidator, type Context } from '../context.ts';
+import { requireGuardIsSpare } from '../nodes/spare-guard.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { fenceTestJson } from './json.ts';
@@ -63,11 +64,14 @@ const confirmCut = async (
   options: FenceTestOptions,
 ): Promise<void> => {
   const signal = context.clock.timeout(readMs);
-  const { node, power, validators } = await requireTestCut(
+  const { node, power, users, validators } = await requireTestCut(
     context,
     { validator, node: options.node },
     signal,
   );
+  for (const { config, node: id } of users) {
+    await requireGuardIsSpare(context, { config, node: { ...node, id } });
+  }
   context.output.progress(
     `Baton will cut the power of ${getServerId(power)} without a shutdown. If that is not ${node.name}, another machine stops.`,
   );

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseGuardConfig } from '../../../guard/config/config.ts';
-import { makeConfig } from '../../../test/support/core.ts';
+import { amber, birch, cedar, makeConfig } from '../../../test/support/core.ts';
 import { tempDirForTest } from '../../../test/support/temp-dir.ts';
 import { buildNodeSteps, guardFilePath } from '../draft/next-steps.ts';
 import { readGuardFile } from './guard-file.ts';
@@ -36,6 +36,21 @@ test("companions pass from init's answers to node add, which checks them", async
   expect(read(write(['feeder.service']))['companions']).toEqual(['feeder.service']);
   await expectFailure(() => read(write(['gaiad.service'])), 'ConfigInvalid');
   expect(read(written)).not.toHaveProperty('companions');
+});
+
+test.each([
+  ['a removed node', [birch, cedar], [birch]],
+  ['the node itself', [amber, birch], [birch]],
+  ['nothing if no peer would remain', [cedar], [cedar]],
+])('the list of peers loses %s', (_, listed, kept) => {
+  const nodes = listed.map((id, index) => ({
+    node: id,
+    address: `${id}.invalid:7946`,
+    publicKey: Buffer.alloc(32, index).toString('base64'),
+  }));
+  const peers = { listen: '0.0.0.0:7946', keyFile: '/etc/baton/peer.pem', nodes };
+  const text = JSON.stringify({ ...JSON.parse(written), onControlPlaneLoss: 'ask', peers });
+  expect(read(text)).toMatchObject({ peers: { nodes: kept.map((id) => ({ node: id })) } });
 });
 
 test.each([

@@ -10,6 +10,7 @@ import { guardFilePath, listPlaceholders, sharedGuardFilePath } from '../draft/n
 import { readYaml } from '../../io/yaml.ts';
 import { entryLabel, type NodeEntry } from './entries.ts';
 import { findLayer, readLayers, type Layers } from './guard-layers.ts';
+import { dropUnlistedPeers } from './peer-list.ts';
 
 export type GuardFile = Readonly<Record<string, unknown>> & { readonly unit: string };
 export type GuardEntry = NodeEntry & { readonly guard: GuardFile };
@@ -46,7 +47,7 @@ const rejectPlaceholders = ({ layers, settings }: Layers, { config, node }: Node
 export const readGuardFile = (validatorsFile: string, entry: NodeEntry): GuardFile => {
   const { config, node } = entry;
   const found = readLayers(validatorsFile, entry);
-  const { layers, settings } = found;
+  const { layers } = found;
   if (layers.length === 0) {
     throw new BatonError(
       'ConfigInvalid',
@@ -55,6 +56,7 @@ export const readGuardFile = (validatorsFile: string, entry: NodeEntry): GuardFi
     );
   }
   rejectPlaceholders(found, entry);
+  const settings = dropUnlistedPeers(found.settings, entry);
   try {
     parseFields(
       z.looseObject({ validator: z.literal(config.id), unit, chain: getChain(config).node }),

@@ -13,6 +13,7 @@ import type { GuardEntry } from './guard-file.ts';
 import { costsOnlyRestart, requireTermContinues, type Standing } from './holder-change.ts';
 import { buildGuardJob, uploadFile, runJob } from './installer.ts';
 import { hasOwnRole, getNodeRole } from './node-role.ts';
+import { requireGuardIsSpare } from './spare-guard.ts';
 import { setupFailed, pollUntil, runStep } from './step.ts';
 
 /** Installs one node's guard and settings, and waits until that guard is back. */
@@ -57,6 +58,7 @@ const installGuard = async (admin: Admin, entry: GuardEntry, stop: boolean): Pro
   if (isCurrent && !(stop && awaitsHandOver(report))) return false;
   const isInPlace = !stop && isActive && lease?.holder === node.id;
   if (isInPlace) requireTermContinues(entry, standing, changed);
+  else if (!stop && isActive) await requireGuardIsSpare(admin, entry);
   if (changed?.length) admin.output.progress(`~ ${entryLabel(entry)}: ${changed.join(', ')}`);
   // While the lease names a signer, a validator with a key of its own would be a second one.
   const binds = stop || (lease !== undefined && !isEnded(lease));

@@ -11,6 +11,7 @@ import {
   readLayers,
   subtractSettings,
 } from './guard-layers.ts';
+import { listMissingPeers } from './peer-list.ts';
 
 /** Warns of each of a node's files that contradicts the configuration, or is invalid with it. */
 export const reviewNodeFiles = (validatorsFile: string, entry: NodeEntry): string[] => {
@@ -22,10 +23,18 @@ export const reviewNodeFiles = (validatorsFile: string, entry: NodeEntry): strin
     const guard = parseGuardFile(readGuardFile(validatorsFile, entry), entry);
     const fields = listFields(subtractSettings(deriveSettings(config), guard));
     const fix = isComplete ? 'Write the same values there' : 'Remove those fields there';
-    return [...Map.groupBy(fields, (field) => findLayer(layers, field.split('.'))?.file)].map(
+    const warnings = [
+      ...Map.groupBy(fields, (field) => findLayer(layers, field.split('.'))?.file),
+    ].map(
       ([file, names]) =>
         `! ${file} differs from ${validatorsFile} in ${names.join(', ')}. ${fix}, then run: ${command}`,
     );
+    const missing = listMissingPeers(guard, entry).join(', ');
+    if (missing === '') return warnings;
+    return [
+      ...warnings,
+      `! ${findLayer(layers, ['peers', 'nodes'])?.file} lacks ${missing} in peers.nodes, so an outage of AWS could stop ${config.id}. Add the address and the public key there, then run: ${command}`,
+    ];
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
     return [`! ${endWithPeriod(error.message)} Correct that, then run: ${command}`];

@@ -6,6 +6,7 @@ import { getDrainProgress, type DrainFacts } from '../../../core/drain/progress.
 import { getExcludedNodes, type Drain, type DrainRecord } from '../../../core/drain/record.ts';
 import { parseValidatorFromExecution } from '../../../core/failover/execution-names.ts';
 import { getActivePause, type Pause } from '../../../core/failover/limits/pause.ts';
+import { listAsked } from '../../../core/guard/peer-reliance.ts';
 import {
   getStrictSinceMs,
   isReadyToConfirm,
@@ -24,6 +25,7 @@ import {
   readMachineFacts,
   toMalformedMove,
 } from '../../queries/drain.ts';
+import { observePeers } from '../../queries/peer-reliance.ts';
 import { idleReportTimeoutMs, waitForNewReports } from '../../queries/reports.ts';
 import type { WatchDeps } from '../watch-state.ts';
 
@@ -109,7 +111,10 @@ const findContenders = async (
   return found.flat();
 };
 
-/** A member's last report may be that of a dead guard, so a peer counts only once it reports again. */
+/**
+ * A last report may be that of a guard that is dead or cut off. So a member, or a holder that may
+ * sign on promises, counts only once it reports again.
+ */
 const verifyPeers = async (
   deps: ObserveDeps,
   { record, drain }: DrainFacts,
@@ -118,7 +123,11 @@ const verifyPeers = async (
 ): Promise<MachineFacts> => {
   const scope = { drain, excluded: getExcludedNodes(record) };
   const verify = async (tenant: Tenant): Promise<Tenant> => {
-    const { config, isPrepared, reports: before = {} } = tenant;
+    const { config, lease, isPrepared, reports: before = {} } = tenant;
+    if (lease && listAsked(tenant).length > 0) {
+      const nodes = drain.machines.map(({ id }) => id);
+      return { ...tenant, ...(await observePeers(deps, { lease, nodes }, signal)), lease };
+    }
     if (config.custody !== 'gate' || isPrepared) return tenant;
     const peers = listReadyPeers(tenant, scope);
     const fresh = await waitForNewReports(

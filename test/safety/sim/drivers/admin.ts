@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sha256Hex } from '../../../../adapters/aws/deployment/install-bucket.ts';
 import { Command, type CommandResult } from '../../../../adapters/aws/fencing/ssm-command.ts';
@@ -89,16 +89,30 @@ class InstallJobs {
   }
 }
 
+const getGuardFilePath = ({ folder, file }: Deployment, node: string): string =>
+  guardFilePath(join(folder, 'validators.yaml'), String(file.validators[0]['id']), node);
+
 /** Writes the missing files of `guards/`, as `baton init` does beside validators.yaml. */
-export const writeGuardFiles = ({ folder, world, machines, file }: Deployment): void => {
-  const validator = String(file.validators[0]['id']);
+export const writeGuardFiles = (deployment: Deployment): void => {
+  const { world, machines } = deployment;
   for (const { name, guardFile } of machines) {
-    const path = guardFilePath(join(folder, 'validators.yaml'), validator, name);
+    const path = getGuardFilePath(deployment, name);
     if (existsSync(path)) continue;
     const { unit, paths, chain, peers } = guardFile;
     const own = subtractSettings({ unit, paths, chain, peers }, deriveSettings(world.config));
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, formatSettings(own));
+  }
+};
+
+/** Policy `ask`: the operator writes every machine's address and public key into `guards/`. */
+export const writeAllPeers = (deployment: Deployment): void => {
+  const { machines } = deployment;
+  writeGuardFiles(deployment);
+  for (const machine of machines) {
+    const path = getGuardFilePath(deployment, machine.name);
+    const settings = JSON.parse(readFileSync(path, 'utf8')) as object;
+    writeFileSync(path, formatSettings({ ...settings, peers: machine.describePeers(machines) }));
   }
 };
 

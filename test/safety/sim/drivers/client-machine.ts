@@ -5,6 +5,7 @@ import type { DriverOptions } from '../../../../chains/interface/node/driver.ts'
 import { getChain } from '../../../../chains/registries/chains.ts';
 import { epochMs, type Clock, type EpochMs } from '../../../../core/safety/time.ts';
 import { isGuardSigner, type GuardConfig } from '../../../../guard/config/config.ts';
+import type { PeersConfig } from '../../../../guard/config/peers.ts';
 import type { OwnKeyFollower } from '../../../../guard/hand-over/own-key.ts';
 import { isStartBlocked } from '../../../../guard/state/marker.ts';
 import type { StartCheck } from '../../../../guard/unit/checked-unit.ts';
@@ -155,12 +156,16 @@ export class ClientMachine extends Machine implements Daemon {
     this.systemd = this.#newSystemd();
   }
 
+  /** `peers` for its guard's file, with these nodes except itself. */
+  describePeers(nodes: readonly PeerNode[]): PeersConfig {
+    const others = nodes.filter(({ id }) => id !== this.id);
+    return setUpPeers(this.name, others, join(this.#client.folder, `${this.name}-peer.pem`));
+  }
+
   /** Lists these nodes, except itself, as the peers in its guard's file. Only a new guard reads it. */
   setPeers(nodes: readonly PeerNode[]): void {
     this.#peers = nodes;
-    const others = nodes.filter(({ id }) => id !== this.id);
-    const keyFile = join(this.#client.folder, `${this.name}-peer.pem`);
-    this.guardFile = { ...this.guardFile, peers: setUpPeers(this.name, others, keyFile) };
+    this.guardFile = { ...this.guardFile, peers: this.describePeers(nodes) };
   }
 
   /** Stands for the installer's hand-over and hand-back, once the client has stopped. */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { getRawPublicKey, toPrivateKey } from '../../../../adapters/os/ed25519.ts';
-import type { NodeConfig } from '../../../../core/config/config.ts';
+import { nodeId } from '../../../../core/safety/ids.ts';
 import type { PeersConfig } from '../../../../guard/config/peers.ts';
 import type { Proc } from '../node/proc.ts';
 import type { Scheduler } from '../scheduler.ts';
@@ -19,7 +19,7 @@ const getHost = (name: string): string => `${name}.invalid`;
 const getPeerKey = (name: string): ReturnType<typeof toPrivateKey> =>
   toPrivateKey(createHash('sha256').update(`peer ${name}`).digest());
 
-export type PeerNode = Pick<NodeConfig, 'id' | 'name'>;
+export type PeerNode = { readonly id: string; readonly name: string };
 
 /** What the manual has an operator do on one node. @returns `peers` for its guard's file. */
 export const setUpPeers = (
@@ -29,7 +29,7 @@ export const setUpPeers = (
 ): PeersConfig => {
   writeFileSync(keyFile, getPeerKey(name).export({ type: 'pkcs8', format: 'pem' }));
   const nodes = others.map((other) => ({
-    node: other.id,
+    node: nodeId.parse(other.id),
     address: `${getHost(other.name)}:${port}`,
     publicKey: getRawPublicKey(getPeerKey(other.name)).toString('base64'),
   }));

@@ -479,6 +479,7 @@ export class GuardRun {
           clock,
           reporter,
           privateKey: loadPrivateKey(peers.keyFile),
+          publishFacts: this.#facts?.publish,
           log,
         }),
       clock,
