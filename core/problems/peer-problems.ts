@@ -47,33 +47,43 @@ const compareFile = (config: ValidatorConfig, facts: FactsByNode, guard: NodeVie
 export const formatPeersRepair = (validator: string): string =>
   `baton node add --all --validator ${validator}`;
 
+/** Any other silent guard pages. Without a node, this does not hide the advice for a quarantine. */
+const listExcusedPeers = (
+  { id: validator, nodes }: ValidatorConfig,
+  silent: readonly NodeView[],
+): Finding[] => {
+  const excused = silent.filter(({ drain, quarantined }) => drain !== null || quarantined);
+  if (excused.length === 0) return [];
+  const names = excused.map(({ name }) => name).join(' and ');
+  const otherwise = nodes.length - excused.length < 2 ? 'replace' : 'remove';
+  const text = `${validator} would stop in an outage of AWS, because its holder needs a promise from every other guard, and gets none from ${names}. If a machine will not come back, ${otherwise} its node.`;
+  return [{ code: 'PeerSilent', text, command: null }];
+};
+
 export const listPeerFindings = (
   { config, lease, reports, guardFacts = {} }: ValidatorSnapshot,
   nodes: readonly NodeView[],
 ): Finding[] => {
   if (config?.policy.onControlPlaneLoss !== 'ask' || lease?.phase !== 'HELD') return [];
-  // The repair restarts the holder's guard, which must wait while that is cut off.
-  const holder = nodes.find((node) => node.holder && node.guard !== 'silent');
+  const holder = nodes.find((node) => node.holder);
   const report = reports[lease.holder];
   // Otherwise the problem is GuardUnarmed.
   if (!holder || !report?.armed || report.armedTerm !== lease.releasedTerm) return [];
   const { id: validator } = config;
   const { asks = [] } = report;
-
-  // Any other silent guard pages.
-  const findings = nodes
-    .filter(({ id, guard, drain }) => asks.includes(id) && guard === 'silent' && drain !== null)
-    .map(({ name }): Finding => ({
-      code: 'PeerSilent',
-      node: name,
-      text: `${validator} would stop in an outage of AWS, because ${holder.name} needs a promise from the drained ${name}, whose guard is silent. Start ${name} again when your work on it is done, or remove that node.`,
-      command: null,
-    }));
+  const silent = nodes.filter(({ guard }) => guard === 'silent');
+  // The repair of the lists needs every machine, and restarts its guard.
+  if (silent.length > 0) {
+    return listExcusedPeers(
+      config,
+      silent.filter(({ id }) => asks.includes(id)),
+    );
+  }
   const reasons = [
     ...compareTerm(config, holder, asks),
     ...nodes.flatMap((node) => compareFile(config, guardFacts, node)),
   ];
-  if (reasons.length === 0) return findings;
+  if (reasons.length === 0) return [];
   const text = `The guards' peers differ from the nodes of ${validator}, so an outage of AWS could stop it: ${reasons.slice(0, maxListed).join('; ')}. Make sure that "peers" in the guards' files has each node's address and public key. Then run this, which interrupts signing for a few seconds:`;
-  return [...findings, { code: 'PeersDiffer', text, command: formatPeersRepair(validator) }];
+  return [{ code: 'PeersDiffer', text, command: formatPeersRepair(validator) }];
 };

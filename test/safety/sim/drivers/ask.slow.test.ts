@@ -17,6 +17,7 @@ import { openAdmin, writeAllPeers, writeGuardFiles } from './admin.ts';
 import { ChangingOperator } from './changes.ts';
 import type { ClientMachine } from './client-machine.ts';
 import type { Deployment } from './deployment.ts';
+import { machineLoss } from './faults.ts';
 import { driverNames, models, type DriverName } from './models.ts';
 import { isAccepted } from './obedient/set-ups.ts';
 import type { Plan } from './plan.ts';
@@ -209,6 +210,31 @@ describe.each(names)('%s', (name) => {
       await advance(deployment.world, surveyMs);
       expect(await scene.listProblems()).toMatchObject([{ code: 'PeerSilent' }]);
       expect(deployment.missedMs).toBe(0);
+    }));
+
+  test('a holder that was lost is missed as a peer until it is removed', () =>
+    play(name, { nodes: 3 }, async (scene, deployment) => {
+      machineLoss.begin(deployment.holder, deployment);
+      await settle(deployment);
+      expect(await scene.listProblems()).toMatchObject([
+        { code: 'StandbyNotReady' },
+        { code: 'PeerSilent' },
+      ]);
+      const options = { ...scene.save(), gone: true };
+      await scene.type((context) => removeNodes(context, ['amber'], options));
+      const [entry] = deployment.file.validators;
+      Object.assign(entry, { holder: 'birch', nodes: entry.nodes.slice(1) });
+      await scene.expectRepair();
+    }));
+
+  test('an upgrade of every guard keeps the protection', () =>
+    play(name, { nodes: 3 }, async (scene, { machines }) => {
+      for (const machine of machines) machine.guardRelease = 'older';
+      const options = { skipStack: true, yes: true, wait: '10m' };
+      expect(await scene.type((context) => upgrade(context, [], options))).toMatchObject({
+        json: { validators: [{ upgraded: ['birch', 'cedar', 'amber'] }] },
+      });
+      expect([await scene.listProblems(), await scene.measureOutage()]).toEqual([[], 0]);
     }));
 
   const cuts: Readonly<Record<string, (scene: Scene) => void>> = {
