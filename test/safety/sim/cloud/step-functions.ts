@@ -126,7 +126,7 @@ export class SimStates {
       ...(execution.endedMs <= viewMs && {
         stopDate: execution.stopDate,
       }),
-      error: execution.error,
+      ...(execution.error !== '' && { error: execution.error }),
       cause: execution.cause,
     };
   }
