@@ -37,6 +37,10 @@ import { swarmOptions } from './faults/swarm.ts';
  *
  *     npm run sim -- --driver NAME --old-files [--seed N] [--seeds N] [--from N]
  *
+ * An operator who does whatever Baton advises, on a random driver and set-up:
+ *
+ *     npm run sim -- --obedient [--driver NAME] [--story ID] [--seed N] [--seeds N] [--from N]
+ *
  * Active-active runs:
  *
  *     npm run sim -- --gate [--seed N [--fault F]…] [--seeds N] [--from N] [--plant NAME]
@@ -66,6 +70,8 @@ const { values } = parseArgs({
     event: { type: 'string' },
     setup: { type: 'string' },
     'old-files': { type: 'boolean', default: false },
+    obedient: { type: 'boolean', default: false },
+    story: { type: 'string' },
     gate: { type: 'boolean', default: false },
     operator: { type: 'boolean', default: false },
     machines: { type: 'boolean', default: false },
@@ -224,10 +230,12 @@ const runMany = async (): Promise<boolean> => {
 };
 
 const runDriver = async (driver: string, seed: string | undefined): Promise<number> => {
-  const { runDrivers } = await import('./drivers/run.ts');
+  const run = values.obedient
+    ? (await import('./drivers/obedient/run.ts')).runObedient
+    : (await import('./drivers/run.ts')).runDrivers;
   const printLog = (lines: readonly string[]): void =>
     printLines(values.verbose ? lines : lines.slice(-maxPrintedLines));
-  return runDrivers({
+  return run({
     ...values,
     driver,
     hasOldFiles: values['old-files'],
@@ -243,7 +251,7 @@ const main = async (): Promise<void> => {
     (values.seeds === undefined && !values.singles && !values.pairs && !values.ci
       ? process.env['SEED']
       : undefined);
-  if (values.driver !== undefined || values['old-files']) {
+  if (values.driver !== undefined || values['old-files'] || values.obedient) {
     process.exitCode = await runDriver(values.driver ?? 'all', seed);
     return;
   }

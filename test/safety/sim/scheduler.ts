@@ -53,6 +53,11 @@ export class Scheduler {
    */
   readonly listening = new Set<() => void>();
 
+  /** How many events have been scheduled so far. */
+  get scheduled(): number {
+    return this.#sequence;
+  }
+
   get wallMs(): number {
     return this.nowMs + this.skippedMs;
   }

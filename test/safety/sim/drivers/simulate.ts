@@ -29,6 +29,8 @@ export interface Finding {
     | 'MemberUnlisted'
     | 'WrongChain'
     | 'WrongAdvice'
+    | 'StoppedByAdvice'
+    | 'Loop'
     | 'DeadEnd';
   readonly detail: string;
 }

@@ -40,6 +40,8 @@ export class Machine {
   nodeUp = false;
   synced = false;
   guardMasked = false;
+  /** After `systemctl stop`, systemd does not restart the guard. */
+  isGuardStopped = false;
   nodeMasked = false;
   /** An operator has stopped the validator, and neither a boot nor a repair starts it. */
   nodeDisabled = false;
@@ -193,6 +195,7 @@ export class Machine {
   }
 
   startGuard(): void {
+    this.isGuardStopped = false;
     if (!this.up || this.guardMasked || this.guard) return;
     if (this.frozen) {
       this.#afterThaw.push(() => {
@@ -205,9 +208,13 @@ export class Machine {
     run.start(() => {
       if (this.guard !== run) return;
       this.#dropGuard();
-      this.#after(restartMs, () => {
-        this.startGuard();
-      });
+      this.#restartGuardLater();
+    });
+  }
+
+  #restartGuardLater(): void {
+    this.#after(restartMs, () => {
+      if (!this.isGuardStopped) this.startGuard();
     });
   }
 
@@ -219,9 +226,7 @@ export class Machine {
   killGuard(): void {
     this.guard?.proc.kill();
     this.#dropGuard();
-    this.#after(restartMs, () => {
-      this.startGuard();
-    });
+    this.#restartGuardLater();
   }
 
   killNode(downMs: number): void {

@@ -1,0 +1,154 @@
+import { connected } from '../../cloud/network.ts';
+import { runDocument } from '../../cloud/documents.ts';
+import { statementFile } from '../../node/guard-run.ts';
+import { advance } from '../../unattended.ts';
+import { writeAllPeers } from '../admin.ts';
+import type { ClientMachine } from '../client-machine.ts';
+import type { Deployment } from '../deployment.ts';
+import type { Step } from './steps.ts';
+
+/** What the operator does on a machine: the printed shell commands, and the repairs in words. */
+
+/** The node that a step is about: the last one after "on", or else the first that it names. */
+export const findMachine = (
+  { machines }: Deployment,
+  { text }: Step,
+): ClientMachine | undefined => {
+  const names = machines.map(({ name }) => name).join('|');
+  const place = [...text.matchAll(new RegExp(`\\bon (${names})\\b[:,]`, 'gi'))].at(-1)?.[1];
+  const name = place ?? new RegExp(`\\b(${names})\\b`).exec(text)?.[1];
+  return machines.find((machine) => machine.name === name);
+};
+
+interface ShellCommand {
+  readonly pattern: RegExp;
+  readonly run: (machine: ClientMachine, deployment: Deployment, found: string[]) => unknown;
+  /** It needs no shell on the machine. */
+  readonly isRemote?: true;
+}
+
+const maxShellMs = 120_000;
+
+export const stopGuard = (machine: ClientMachine): void => {
+  machine.isGuardStopped = true;
+  machine.stopGuardUnit(() => undefined);
+};
+
+const restartGuard = (machine: ClientMachine): void => {
+  machine.isGuardStopped = false;
+  if (machine.guardMasked) return;
+  if (machine.guard) machine.restartGuard();
+  else machine.startGuard();
+};
+
+const shellCommands: readonly ShellCommand[] = [
+  { pattern: /^systemctl unmask baton-guard@/, run: (machine) => (machine.guardMasked = false) },
+  { pattern: /^systemctl unmask validator\b/, run: (machine) => (machine.nodeMasked = false) },
+  { pattern: /^systemctl restart baton-guard@/, run: restartGuard },
+  { pattern: /^systemctl stop baton-guard@/, run: stopGuard },
+  {
+    pattern: /^systemctl (start|restart) validator\b/,
+    run: (machine, deployment, [verb]) => deployment.startByHand(machine, verb as 'start'),
+  },
+  {
+    pattern: /^systemctl restart amazon-ssm-agent/,
+    run: ({ id }, { world }) => world.ssm.deadAgents.delete(id),
+  },
+  {
+    pattern: /^aws ec2 start-instances /,
+    run: (machine) => machine.startInstance(),
+    isRemote: true,
+  },
+  {
+    // It is true, because no copy of a machine runs here.
+    pattern: /^echo (\w+) \| sudo tee \S+\/ended$/,
+    run: ({ disk }, _, [writer = '']) => disk.put(statementFile, writer),
+  },
+  {
+    pattern: /^\/opt\/baton\/fence\.sh --validator (\S+) --node \S+ --term (\d+)$/,
+    run: (machine, { world }, [Validator = '', Term = '']) => {
+      let hasEnded = false;
+      runDocument(machine, 'baton-fence', { Validator, Term }, () => (hasEnded = true));
+      return advance(world, maxShellMs, () => hasEnded);
+    },
+  },
+];
+
+/** Undefined if the simulated machines have no such command. */
+export const findShellCommand = (
+  command: string,
+): ((machine: ClientMachine, deployment: Deployment) => unknown) | undefined => {
+  for (const { pattern, run, isRemote } of shellCommands) {
+    const found = pattern.exec(command.replace(/^sudo /, ''));
+    if (!found) continue;
+    return (machine, deployment) => {
+      if (machine.up || isRemote) return run(machine, deployment, found.slice(1));
+      return deployment.world.log(`${machine.name} is down, so nobody can log in.`);
+    };
+  }
+  return undefined;
+};
+
+export interface Repair {
+  readonly id: string;
+  /** The words that ask for it. */
+  readonly pattern: RegExp;
+  /** The condition that those words state, which the operator checks first. */
+  readonly applies: (machine: ClientMachine, deployment: Deployment) => boolean;
+  readonly run: (machine: ClientMachine, deployment: Deployment) => void;
+  /** The step's command is for the case in which the repair does not apply. */
+  readonly replacesCommand?: true;
+}
+
+const acceptAttestations = (_: ClientMachine, { file }: Deployment): void => {
+  const policy = file.validators[0]['policy'] as { evidence: string[]; assumptions?: object };
+  policy.evidence = [...new Set([...policy.evidence, 'attested'])];
+  policy.assumptions = { attested: 'Whoever attests has seen it.', ...policy.assumptions };
+};
+
+export const repairs: readonly Repair[] = [
+  {
+    id: 'start the machine',
+    pattern: /\bstart (the machine|it) if it is down/i,
+    applies: ({ up }) => !up,
+    run: (machine, { hosting }) => {
+      if (!machine.destroyed) hosting.setPower(machine, true);
+    },
+    replacesCommand: true,
+  },
+  {
+    id: 'start the client',
+    pattern: /\bstart (its|the) client\b/i,
+    applies: ({ up, systemd }) => up && !systemd.isRunning,
+    run: (machine, deployment) => deployment.startByHand(machine, 'start'),
+  },
+  {
+    // Half of all routes are broken beyond the operator's reach, and return by themselves.
+    id: 'repair the route to AWS',
+    pattern: /\broute to AWS\b/,
+    applies: ({ up, reachable }, { world }) => up && !reachable && world.random.chance(0.5),
+    run: ({ host }) => (host.line = connected),
+  },
+  {
+    id: 'accept attestations',
+    pattern: /\badd attested to policy\.evidence/,
+    applies: () => true,
+    run: acceptAttestations,
+  },
+  {
+    id: 'list the peers',
+    pattern: /"peers" in the guards' files|in peers\.nodes/,
+    applies: () => true,
+    run: (_, deployment) => writeAllPeers(deployment),
+  },
+  {
+    id: 'set new session keys',
+    pattern: /\bsign setKeys\b/,
+    applies: ({ up }) => up,
+    run: ({ name }, { network }) => network.setKeys?.(name),
+  },
+];
+
+/** "If you know that it works" is the only condition that an operator cannot check at a glance. */
+export const isConditionMet = ({ text }: Step, machine: ClientMachine | undefined): boolean =>
+  !/If you know that it works/.test(text) || (machine?.up === true && machine.guard !== null);
