@@ -76,6 +76,27 @@ const withSilenceAdvice = (
   return { ...finding, sentence: silence.text, next };
 };
 
+/** Whether a check's usual advice would now work against Baton, or against the status's advice. */
+const isUntimely = (
+  { check, node, next }: Finding,
+  { running }: ValidatorSnapshot,
+  { health, nodes }: ValidatorStatus,
+  hasFailure: boolean,
+): boolean => {
+  switch (check) {
+    case 'drill':
+      return health === 'failing' || running.length > 0 || hasFailure;
+    case 'machine':
+      // The failover may be waiting to see the holder's machine off.
+      return running.length > 0 && nodes.some(({ name, holder }) => holder && name === node);
+    case 'failover':
+      // The status says whether the node will rejoin by itself, and when to readmit it.
+      return next?.startsWith('baton readmit ') === true;
+    default:
+      return false;
+  }
+};
+
 const applyStatus = (
   findings: readonly Finding[],
   snapshot: ValidatorSnapshot,
@@ -83,7 +104,11 @@ const applyStatus = (
 ): Finding[] => {
   const { validator } = snapshot;
   const status = buildValidatorStatus(snapshot, seen);
+  const hasFailure = findings.some(({ state }) => state === 'fail');
   const own = findings.map((finding) => {
+    if (finding.next !== null && isUntimely(finding, snapshot, status, hasFailure)) {
+      return { ...finding, next: `baton status ${validator}` };
+    }
     if (finding.check === 'failover') return withBlocker(finding, snapshot, status, seen);
     return finding.check === 'guard' ? withSilenceAdvice(finding, snapshot, status) : finding;
   });
