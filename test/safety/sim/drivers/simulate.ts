@@ -29,6 +29,7 @@ export interface Finding {
     | 'MemberUnlisted'
     | 'WrongChain'
     | 'WrongAdvice'
+    | 'Contradiction'
     | 'StoppedByAdvice'
     | 'Loop'
     | 'DeadEnd';

@@ -1,5 +1,11 @@
 import { ChangingOperator } from '../changes.ts';
 import type { Finding } from '../simulate.ts';
+import {
+  listContradictions,
+  type DoctorJson,
+  type ExplainJson,
+  type StatusJson,
+} from './agreement.ts';
 import { isSimulated, refusesSetUp, typeCommand, type Typed } from './commands.ts';
 import { toKind } from './kinds.ts';
 import { findMachine, findShellCommand, isConditionMet, repairs } from './machine-steps.ts';
@@ -109,7 +115,31 @@ export class ObedientOperator extends ChangingOperator {
   async #read(command: string, read: Set<string>): Promise<void> {
     if (read.has(command) || !isSimulated(command) || command.includes('--help')) return;
     read.add(command);
-    await this.follow((await this.#typeAdvised(command)).text, this.deployment.nowMs, read);
+    const isDoctor = command === `baton doctor ${this.deployment.world.config.id}`;
+    const { text } = await (isDoctor ? this.#examine(command) : this.#typeAdvised(command));
+    await this.follow(text, this.deployment.nowMs, read);
+  }
+
+  /** The state may change while the doctor runs, so it need agree only with what lasts. */
+  async #examine(command: string): Promise<Typed> {
+    const { deployment } = this;
+    const { id } = deployment.world.config;
+    const readJson = async <T extends object>(line: string): Promise<T | undefined> => {
+      const { json, exitCode } = await typeCommand(deployment, line);
+      return exitCode ? undefined : (json as T | undefined);
+    };
+    const before = await readJson<StatusJson>(`baton status ${id}`);
+    const typed = await this.#typeAdvised(command);
+    if (!before || !typed.json) return typed;
+    const explained = before.validators.some(({ obstacles, paused }) => obstacles ?? paused)
+      ? await readJson<ExplainJson>(`baton explain policy ${id}`)
+      : undefined;
+    const after = await readJson<StatusJson>(`baton status ${id}`);
+    const list = (status: StatusJson): string[] =>
+      listContradictions(status, typed.json as DoctorJson, explained);
+    const lasting = after && list(before).find((found) => list(after).includes(found));
+    if (lasting) this.report('Contradiction', lasting);
+    return typed;
   }
 
   async #typeAdvised(command: string): Promise<Typed> {
