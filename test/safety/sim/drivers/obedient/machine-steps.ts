@@ -50,6 +50,7 @@ const shellCommands: readonly ShellCommand[] = [
     pattern: /^systemctl (start|restart) validator\b/,
     run: (machine, deployment, [verb]) => deployment.startByHand(machine, verb as 'start'),
   },
+  { pattern: /^systemctl start baton-guard@/, run: (machine) => machine.startGuard() },
   {
     pattern: /^systemctl restart amazon-ssm-agent/,
     run: ({ id }, { world }) => world.ssm.deadAgents.delete(id),
@@ -144,11 +145,8 @@ export const repairs: readonly Repair[] = [
   {
     id: 'set new session keys',
     pattern: /\bsign setKeys\b/,
-    applies: ({ up }) => up,
+    // A standby lacks the active keys by design, so that is advice only for a failover.
+    applies: ({ up }, deployment) => up && deployment.findProblem()?.code === 'NobodySigns',
     run: ({ name }, { network }) => network.setKeys?.(name),
   },
 ];
-
-/** "If you know that it works" is the only condition that an operator cannot check at a glance. */
-export const isConditionMet = ({ text }: Step, machine: ClientMachine | undefined): boolean =>
-  !/If you know that it works/.test(text) || (machine?.up === true && machine.guard !== null);

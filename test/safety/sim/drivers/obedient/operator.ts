@@ -7,8 +7,9 @@ import {
   type StatusJson,
 } from './agreement.ts';
 import { isSimulated, refusesSetUp, typeCommand, type Typed } from './commands.ts';
+import { isConditionMet } from './conditions.ts';
 import { toKind } from './kinds.ts';
-import { findMachine, findShellCommand, isConditionMet, repairs } from './machine-steps.ts';
+import { findMachine, findShellCommand, repairs } from './machine-steps.ts';
 import { listCommands, listSteps, type Step } from './steps.ts';
 
 /**
@@ -36,6 +37,8 @@ export interface Observer {
 
 /** The operator gives a step this long to work, before they take it again. */
 export const patienceMs = 180_000;
+/** The step of such a row of the doctor's is taken once. */
+const isWarning = /^(warn|not checked) /;
 const doctorChance = 0.25;
 const onlyReads =
   /^(baton (status|doctor|explain|history|plan|report|gate show|breaker$)|.*--help|(sudo )?(journalctl|systemctl (status|cat)))/;
@@ -157,7 +160,8 @@ export class ObedientOperator extends ChangingOperator {
     run: () => Promise<string>,
   ): Promise<string | null> {
     const { nowMs: atMs, world } = this.deployment;
-    if (this.acts.some((act) => act.what === what && atMs - act.atMs < patienceMs)) return null;
+    const waitMs = isWarning.test(text) ? Infinity : patienceMs;
+    if (this.acts.some((act) => act.what === what && atMs - act.atMs < waitMs)) return null;
     const act = { what, text, atMs, advisedMs, isPlannedStop: this.#isStopPlanned };
     await this.observer?.beforeAct(act);
     this.acts.push(act);
@@ -172,7 +176,6 @@ export class ObedientOperator extends ChangingOperator {
     const { deployment } = this;
     const machine = findMachine(deployment, step);
     const advice = { text: step.text, advisedMs };
-    if (!isConditionMet(step, machine)) return;
     for (const { id, pattern, applies, run, replacesCommand } of repairs) {
       if (!machine || !pattern.test(step.text) || !applies(machine, deployment)) continue;
       this.followed.add(id);
@@ -182,7 +185,10 @@ export class ObedientOperator extends ChangingOperator {
       });
       if (replacesCommand) return;
     }
-    for (const command of listCommands(step.action)) {
+    for (const { command, leadIn } of listCommands(step)) {
+      const isMet = isConditionMet(leadIn, machine);
+      if (isMet === undefined) this.skipped.add(`${leadIn}${command}`.replaceAll(/\s+/g, ' '));
+      if (!isMet) continue;
       const shell = findShellCommand(command);
       const isKnown = isSimulated(command) || shell || onlyReads.test(command);
       if (!isKnown || hasPlaceholder(command)) {
