@@ -1,5 +1,5 @@
 import type { NodeConfig } from '../../../core/config/config.ts';
-import { getLossProof, lossRemedy, type LossProof } from '../../../core/config/machine-loss.ts';
+import { getLossProof, lossRemedy, type LossProof } from '../../../core/failover/readiness/machine-loss.ts';
 import { describeUnconfirmed } from '../../../core/config/power.ts';
 import type { FenceFacts } from '../../../core/failover/readiness/proof-outlook.ts';
 import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { policy, Policy, ValidatorConfig } from '../../../core/config/config.ts';
-import { getLossProof } from '../../../core/config/machine-loss.ts';
+import { getLossProof } from '../../../core/failover/readiness/machine-loss.ts';
 
 export type PolicyDraft = z.input<typeof policy>;
 

@@ -1,7 +1,7 @@
 import { getChain } from '../../../chains/registries/chains.ts';
 import type { ChainConfig, NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { FieldError } from '../../../core/config/field-error.ts';
-import { lossRemedy } from '../../../core/config/machine-loss.ts';
+import { lossRemedy } from '../../../core/failover/readiness/machine-loss.ts';
 import { parseFields } from '../../../core/config/parse-fields.ts';
 import type { InitAnswers } from '../draft/answers.ts';
 import { listUnprovableNodes } from '../draft/attestation.ts';

@@ -1,7 +1,7 @@
-import type { NodeId } from '../safety/ids.ts';
-import { acceptsEvidence } from '../safety/proofs.ts';
-import type { NodeConfig, Policy } from './config.ts';
-import { getPowerConfig, isProviderPower } from './power.ts';
+import type { NodeId } from '../../safety/ids.ts';
+import { acceptsEvidence } from '../../safety/proofs.ts';
+import type { NodeConfig, Policy } from '../../config/config.ts';
+import { getPowerConfig, isProviderPower } from '../../config/power.ts';
 
 /** The kinds of evidence that need no response from the machine. The automatic ones come first. */
 const lossProofs = ['powered-off', 'lapsed', 'attested'] as const;
