@@ -141,15 +141,32 @@ describe('a standby', () => {
       expect(harness.stored).toMatchObject({ promised: false, floor: 1 });
     });
   });
-  test('after a reboot reports so for as long as a clone could keep promising', async () => {
+  test('after a reboot denies no promise for as long as a clone could keep promising', async () => {
     await standby(
       async (harness) => {
         await harness.during(200_000);
-        expect(harness.stored).toMatchObject({ writer: 'a'.repeat(32), promised: true });
+        expect(harness.stored).toMatchObject({ writer: 'a'.repeat(32) });
+        expect(harness.stored?.promised).toBe(undefined);
       },
       { ended: false },
     );
   });
+  test.each([
+    [7, undefined],
+    [8, false],
+  ])(
+    'that follows a promise by a guard of protocol %i soon reports %s',
+    async (newest, promised) => {
+      const build = `b (protocols 1-${newest})`;
+      await standby(
+        async (harness) => {
+          await harness.during(95_000);
+          expect(harness.stored?.promised).toBe(promised);
+        },
+        { before: stored({ armedTerm: undefined, armed: false, promised: true, build }) },
+      );
+    },
+  );
   test('that has promised reports it until the promise expires', async () => {
     await standby(async (harness, peers) => {
       await harness.during(72_000);

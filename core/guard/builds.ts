@@ -4,7 +4,7 @@
  * `oldest` stays at or below the previous release's `newest`, so consecutive releases always
  * overlap.
  */
-const protocols = { oldest: 1, newest: 7 } as const;
+const protocols = { oldest: 1, newest: 8 } as const;
 /** From this protocol on, a guard takes its chain id and its keys from the table. */
 const followingProtocol = 5;
 
@@ -57,6 +57,9 @@ export const canSpareClient = (build: string): boolean => getNewestProtocol(buil
 
 /** An earlier guard opens a term that returns to it as a new one (core/safety/restart.ts). */
 export const knowsRestarts = (build: string): boolean => getNewestProtocol(build) >= 7;
+
+/** An earlier guard also reports `promised: true` for what a copy of its machine may have promised. */
+export const separatesPromises = (build: string): boolean => getNewestProtocol(build) >= 8;
 
 export const followsIdentity = (build: string): boolean =>
   getNewestProtocol(build) >= followingProtocol;

@@ -10,7 +10,7 @@ export interface Sighting {
   readonly detail?: string | undefined;
   /** A set-up or planned work explains it for its first 23 hours. */
   readonly isExpected?: boolean | undefined;
-  /** Another standby could take over. */
+  /** Another standby could take over, or another kind of failure would still be survived. */
   readonly hasSpare?: boolean | undefined;
 }
 

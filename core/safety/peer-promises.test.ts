@@ -176,7 +176,28 @@ describe('the promises that a guard assumes when it takes over', () => {
       assumePromisesAtStart({ before: previousReport(promised), ended, timing }, at(100)),
     ).toEqual({
       untilMs: 15_984_206,
+      othersUntilMs: 15_984_206,
     });
+  });
+  test.each([
+    [true, true, 60_100],
+    [true, false, 15_984_206],
+    [undefined, true, 15_984_206],
+  ])(
+    'after a guard that separates its promises: promised %s, ended %s',
+    (promised, ended, untilMs) => {
+      const options = { before: previousReport(promised), ended, separatesPromises: true, timing };
+      expect(assumePromisesAtStart(options, at(100)).untilMs).toBe(untilMs);
+    },
+  );
+  test('are left out of the report while a clone could promise, even after a promise', () => {
+    const inherited = { untilMs: at(2_000), othersUntilMs: at(2_000) };
+    const request = makePromiseRequest();
+    const { promises } = respondToRequest(responder({ promises: inherited }), request, at(1_000));
+    const reported = [1_999, 2_000, 16_000].map(
+      (ms) => buildPromiseFields({ highestTermSeen: 1 }, promises, at(ms)).promised,
+    );
+    expect(reported).toEqual([undefined, true, false]);
   });
   test('are reported until they expire, and unknown counts as promised', () => {
     expect(hasLivePromise({ untilMs: at(100) }, at(99))).toBe(true);
@@ -188,7 +209,6 @@ describe('the promises that a guard assumes when it takes over', () => {
     });
     expect(buildPromiseFields({ highestTermSeen: 7 }, null, at(100))).toEqual({
       floor: 7,
-      promised: true,
     });
   });
 });

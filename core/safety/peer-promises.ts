@@ -58,7 +58,18 @@ export type PromiseResponse = z.infer<typeof promiseResponse>;
  */
 export interface Promises {
   readonly untilMs: MonotonicMs;
+  /** Until then, a guard with this node's identity on another machine may have a live promise. */
+  readonly othersUntilMs?: MonotonicMs;
 }
+
+/**
+ * True if no guard but the report's writer can give promises for its node.
+ * @param separatesPromises the writer's build leaves `promised` out unless it knows that.
+ */
+export const rulesOutOtherPromisers = (
+  { promised }: Pick<NodeReport, 'promised'>,
+  separatesPromises: boolean,
+): boolean => promised === false || (promised === true && separatesPromises);
 
 /**
  * What a starting guard must assume that it has promised, because promises are not stored on disk.
@@ -66,25 +77,24 @@ export interface Promises {
  * promises.
  * @param options `before` is the report that this guard took over. `ended` is true if the previous
  * guard ran on this machine and has exited, or an operator has stated so. `promiseMs` is the
- * longest possible promise.
+ * longest possible promise. `separatesPromises` is about the writer of `before`.
  */
 export const assumePromisesAtStart = (
   options: {
     before: NodeReport | undefined;
     ended: boolean;
+    separatesPromises?: boolean;
     timing: Pick<Timing, 'drift' | 'marginMs'>;
     promiseMs?: DurationMs;
   },
   takenOverMs: MonotonicMs,
 ): Promises => {
-  const { before, ended, promiseMs = maxPromiseMs } = options;
-  const noOtherPromiser = before === undefined || (ended && before.promised === false);
-  return {
-    untilMs: addMs(
-      takenOverMs,
-      noOtherPromiser ? promiseMs : lapseMs(durationMs(maxSilenceMs + promiseMs), options.timing),
-    ),
-  };
+  const { before, ended, separatesPromises = false, promiseMs = maxPromiseMs } = options;
+  if (before === undefined || (ended && rulesOutOtherPromisers(before, separatesPromises))) {
+    return { untilMs: addMs(takenOverMs, promiseMs) };
+  }
+  const untilMs = addMs(takenOverMs, lapseMs(durationMs(maxSilenceMs + promiseMs), options.timing));
+  return { untilMs, othersUntilMs: untilMs };
 };
 
 /** True if a promise may be unexpired. The guard's report must then say so. */
@@ -93,16 +103,20 @@ export const hasLivePromise = (promises: Promises | null, nowMs: MonotonicMs): b
 
 /**
  * Returns the report's `floor` (highest term seen) and `promised`, taken at the same instant. An
- * older flag next to a newer term could hide a live promise.
+ * older flag next to a newer term could hide a live promise. `promised` is left out while the guard
+ * cannot speak for other machines.
  */
 export const buildPromiseFields = (
   hold: Pick<HoldState, 'highestTermSeen'>,
   promises: Promises | null,
   nowMs: MonotonicMs,
-): Pick<NodeReport, 'floor' | 'promised'> => ({
-  floor: hold.highestTermSeen,
-  promised: hasLivePromise(promises, nowMs),
-});
+): Pick<NodeReport, 'floor' | 'promised'> => {
+  const isKnown = promises !== null && nowMs >= (promises.othersUntilMs ?? nowMs);
+  return {
+    floor: hold.highestTermSeen,
+    ...(isKnown && { promised: hasLivePromise(promises, nowMs) }),
+  };
+};
 
 /** The state of the guard that receives a request. */
 export interface ResponderState {
@@ -167,7 +181,7 @@ export const respondToRequest = (
       outcome: 'promised',
       why: `This guard holds nothing and has read no term above ${request.term}.`,
     },
-    promises: { untilMs },
+    promises: { ...promises, untilMs },
   };
 };
 

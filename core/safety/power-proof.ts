@@ -141,7 +141,7 @@ const sourceNames = {
 } as const;
 
 /** The reason code that EC2 sets when it stops a running instance on request. */
-const requestedStopReason = 'Client.UserInitiatedShutdown';
+export const requestedStopReason = 'Client.UserInitiatedShutdown';
 
 /**
  * Returns why a stopped instance may have kept its memory, and with it the key, or null if the

@@ -192,11 +192,18 @@ const checkPromisesExpired = (
   if (candidate.floor < lease.term) {
     return `the guard of ${lease.candidate} has not read term ${lease.term} yet, and may promise the holder more time`;
   }
-  if (candidate.promised !== false) {
+  if (candidate.promised === undefined) {
+    return `the guard of ${lease.candidate} cannot rule out a promise to the holder. With the policy ask, that ends about 4.5 hours after the guard's last start`;
+  }
+  if (candidate.promised) {
     return `the guard of ${lease.candidate} reports that a promise to the holder may still be valid, so the holder may sign until it expires`;
   }
   return null;
 };
+
+/** True if the holder's guard has declared a deadline for the term in which it received the key. */
+export const isArmed = (lease: Lease, report: NodeReport): boolean =>
+  report.armed && report.armedTerm === lease.releasedTerm;
 
 /**
  * Evidence `lapsed`: an armed guard has certainly stopped. Either its reads of the lease failed and
@@ -220,7 +227,7 @@ export const proveLapsed = (
   if (report.validator !== lease.validator || report.node !== lease.holder) {
     return noProof(`the report is about ${report.node}, not about the holder ${lease.holder}`);
   }
-  if (!report.armed || report.armedTerm !== lease.releasedTerm) {
+  if (!isArmed(lease, report)) {
     return noProof(`its guard did not declare itself armed for term ${lease.releasedTerm}`);
   }
   const requiredMs = lapseMs(durationMs(report.leaseMs), options.timing);

@@ -45,7 +45,8 @@ export const nodeReport = z.strictObject({
   asks: z.array(nodeId).min(1).max(19).optional(),
   /**
    * Whether this node may have an unexpired promise to the holder of a term below `floor`. Once
-   * false, it stays false for that value of `floor`. Absent means unknown.
+   * false, it stays false for that value of `floor`. Absent means unknown: the guard's policy is not
+   * `ask`, or a copy of its machine may be giving promises.
    */
   promised: z.boolean().optional(),
   /**
@@ -94,6 +95,10 @@ export type NodeReport = z.infer<typeof nodeReport> & {
   /** Set with the distress `ValidatorDown`. core/compat/stored-report.ts has its stored form. */
   downKind?: DownKind | undefined;
 };
+
+/** True if the guard has declared that it stops at its deadline, whatever its peers promise. */
+export const stopsWithoutTable = ({ armed, asks }: NodeReport): boolean =>
+  armed && asks === undefined;
 
 /**
  * Returns the record that the fenced holder handed over, if it relinquished the current term and

@@ -1,6 +1,6 @@
 import type { Term } from './ids.ts';
 import type { Lease } from './lease.ts';
-import type { NodeReport } from './report.ts';
+import { stopsWithoutTable, type NodeReport } from './report.ts';
 import { addMs, durationMs, elapsedMs, type DurationMs, type MonotonicMs } from './time.ts';
 import { lapseMs, type Timing } from './timing.ts';
 import { isFromThisDisk, type WriterRecord } from './writer-record.ts';
@@ -129,7 +129,7 @@ const isFenced = (report: NodeReport, lease: Lease | undefined): boolean =>
  * counts only when another node holds a later term.
  */
 const maySignWithoutTable = (report: NodeReport, lease: Lease | undefined): boolean => {
-  if ((report.armed && report.asks === undefined) || !mayHoldTerm(report)) return false;
+  if (stopsWithoutTable(report) || !mayHoldTerm(report)) return false;
   const settled = lease?.phase === 'HELD' || lease?.phase === 'RELEASED';
   return !(settled && lease.holder !== report.node && isLaterTerm(report, lease));
 };

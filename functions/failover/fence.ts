@@ -1,11 +1,9 @@
-import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getNodeName } from '../../core/config/node-names.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { recordProof } from '../../core/safety/lease.ts';
-import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { lapseMs, type Timing } from '../../core/safety/timing.ts';
+import type { Timing } from '../../core/safety/timing.ts';
 import { isSameReport } from '../../core/watch/holder-health.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../adapters/power/switch.ts';
@@ -18,7 +16,7 @@ import { recordPoweredOff } from './announce-cut.ts';
 import { isCommandUnderWay } from './fence-command.ts';
 import type { FenceDeps, Pass, ProofSearch } from './proof-search.ts';
 import { seekProof } from './seek-proof.ts';
-import { isAttestationDue } from './signs-of-life.ts';
+import { getAwaitedLapseMs, isAttestationDue } from './signs-of-life.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
@@ -35,7 +33,7 @@ const maxPassMs = 15_000;
  * minutes.
  */
 const deadlinesWhileStopping = 12;
-/** A wait of minutes, for EC2 or for a reboot, needs fewer polls. */
+/** A wait of minutes, for EC2, a reboot or a lapse, needs fewer polls. */
 const latePollMs = durationMs(1_000);
 /**
  * A live guard relinquishes on its next lease read, and the validator is down until Fence sees
@@ -47,6 +45,9 @@ const earlyMs = 500;
 const quickCutMs = 1_200;
 /** How long past the deadline the workflow may try to request the approval of a cut. */
 const maxRequestMs = 30_000;
+/** Lets the fence outlast a failed read at the end of a lapse. */
+const lapseGraceMs = 10_000;
+const minAttestMs = 300_000;
 
 const getPollMs = (
   { fencePollMs, fenceDeadlineMs, powerOffAfterMs }: Timing,
@@ -56,7 +57,8 @@ const getPollMs = (
     readonly waitedMs: number;
   },
 ): number => {
-  if (state.pass.stopping === true && state.waitedMs >= fenceDeadlineMs) return latePollMs;
+  const isLong = state.pass.stopping === true || state.pass.progress.lapseDueMs !== undefined;
+  if (isLong && state.waitedMs >= fenceDeadlineMs) return latePollMs;
   const awaitsReboot = state.waitedMs < (state.pass.progress.rebootEndMs ?? 0);
   if (awaitsReboot && state.waitedMs >= powerOffAfterMs) return latePollMs;
   const mayRelinquish =
@@ -67,25 +69,10 @@ const getPollMs = (
     : fencePollMs;
 };
 
-/**
- * When a lapse is expected. This only schedules the poll: `proofOfLapse` decides whether there is
- * one.
- */
-const getLapseDueMs = (
-  { policy, timing }: ValidatorConfig,
-  report: NodeReport | undefined,
-): number => {
-  if (!report?.armed || !acceptsEvidence(policy, 'lapsed')) return Infinity;
-  const dueMs = lapseMs(durationMs(report.leaseMs), timing);
-  return dueMs <= timing.fenceDeadlineMs ? dueMs : Infinity;
-};
-
 /** The time after which the fence gives up. */
-const getDeadlineMs = (
-  { policy, timing }: ValidatorConfig,
-  { progress, stopping }: Pass,
-  isAttested: boolean,
-): number => {
+const getDeadlineMs = (search: ProofSearch, isAttested: boolean): number => {
+  const { policy, timing } = search.config;
+  const { progress, stopping } = search.pass;
   // If the policy accepts attestation, request it at the normal deadline instead of waiting for
   // EC2.
   const waitsForEc2 = stopping === true && (!policy.evidence.includes('attested') || isAttested);
@@ -93,7 +80,15 @@ const getDeadlineMs = (
   const unblockedMs = progress.blockedMs === undefined ? 0 : (progress.cutMs ?? 0);
   const fromMs = Math.max(unblockedMs, progress.rebootEndMs ?? 0);
   const deadlineMs = fromMs + timing.fenceDeadlineMs * (waitsForEc2 ? deadlinesWhileStopping : 1);
-  return Math.max(deadlineMs, progress.switchDueMs ?? 0);
+  // A retry counts its time anew, so a lapse must fit into one fence.
+  const lapseEndMs = (getAwaitedLapseMs(search) ?? -Infinity) + lapseGraceMs;
+  return Math.max(deadlineMs, progress.switchDueMs ?? 0, lapseEndMs);
+};
+
+/** A request that nobody answers must not hold up the retry, which waits for the lapse, for long. */
+const getAttestSeconds = ({ config, pass }: ProofSearch): number => {
+  const lapseMs = Math.max(pass.progress.lapseDueMs ?? Infinity, minAttestMs);
+  return Math.ceil(Math.min(config.policy.approvalMs, lapseMs) / 1_000);
 };
 
 /**
@@ -176,7 +171,7 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
     }
     reason = proof.reason;
     const passedMs = elapsedMs(startedMs, clock.monotonicMs());
-    const leftMs = getLapseDueMs(config, lastReport) - waitedMs();
+    const leftMs = (pass.progress.lapseDueMs ?? Infinity) - waitedMs();
     const isLapseNear = leftMs > 0 && passedMs + leftMs < maxPassMs;
     if (passedMs >= passMs && !isLapseNear) break;
     const pollMs = getPollMs(config.timing, { pass, report: lastReport, waitedMs: waitedMs() });
@@ -192,14 +187,14 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
       .catch(logAndReturn('Recording the progress of the fence', undefined));
   await storeProgress();
   const { obstacle } = pass;
-  const deadlineMs = getDeadlineMs(config, pass, input.approvalId !== null);
+  const latest = { ...search, lease, report: lastReport, waitedMs: waitedMs() };
+  const deadlineMs = getDeadlineMs(latest, input.approvalId !== null);
   const pending = { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` } as const;
   if (obstacle?.kind === 'approval-pending' || obstacle?.kind === 'turn-pending') return pending;
   // If the request keeps failing, the fence still ends.
   if (obstacle?.kind === 'approval-needed' && waitedMs() < deadlineMs + maxRequestMs) {
     return { ...pending, neighbours: obstacle.neighbours };
   }
-  const latest = { ...search, lease, report: lastReport, waitedMs: waitedMs() };
   if (latest.waitedMs < deadlineMs && !(await isAttestationDue(latest))) return pending;
   const isSpared = obstacle?.kind === 'holder-signs';
   const isReporting =
@@ -217,7 +212,7 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
   return {
     state: 'exhausted',
     attestable,
-    attestSeconds: Math.ceil(config.policy.approvalMs / 1_000),
+    attestSeconds: getAttestSeconds(latest),
     holderAlive,
     ...progress(),
     sentence: `No accepted proof within ${Math.round(Math.min(deadlineMs, latest.waitedMs) / 1_000)} s. ${reason}`,

@@ -10,6 +10,7 @@ import { knowsRestarts } from '../../core/guard/builds.ts';
 import { listDifferentIdentity } from '../../core/guard/settings-digest.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite, type Lease, type Sealed } from '../../core/safety/lease.ts';
+import { acceptsEvidence, isArmed } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { decideRestart, markRestart, type Restart } from '../../core/safety/restart.ts';
 import { findContinuedTerm, keyFields } from '../../core/safety/term-keys.ts';
@@ -38,10 +39,10 @@ import { createStepHandler } from '../middleware/throwaway.ts';
  */
 const requireLivingHolder = async (
   deps: Pick<Deps, 'clock' | 'records'>,
-  options: { config: ValidatorConfig; lease: Lease; wasHealthy: boolean },
+  options: { config: ValidatorConfig; lease: Lease; mustRecover: boolean },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { config, lease, wasHealthy } = options;
+  const { config, lease, mustRecover } = options;
   const { validator, holder } = lease;
   const nodes = [holder];
   const before = await readReports(deps, validator, nodes, signal);
@@ -52,7 +53,7 @@ const requireLivingHolder = async (
     { validator, nodes, watched: nodes, before, withinMs },
     signal,
   );
-  const distress = wasHealthy ? null : (reports[holder]?.distress ?? null);
+  const distress = mustRecover ? (reports[holder]?.distress ?? null) : null;
   if (silent.length === 0 && distress === null) return;
   const reason = silent.length === 0 ? `reports: ${distress}` : 'is silent';
   throw new BatonError(
@@ -90,6 +91,16 @@ const waitForRelinquish = async (
     await clock.sleep(pollMs, signal);
   }
 };
+
+/**
+ * A lapse counts only in a term that the holder has declared, so a new term for a lost holder would
+ * take that proof away. An armed holder that is merely cut off has stopped too, and loses nothing.
+ */
+const wouldForfeitLapse = ({ config, lease, report }: Omit<Reinstatement, 'plan'>): boolean =>
+  acceptsEvidence(config.policy, 'lapsed') &&
+  report !== undefined &&
+  isArmed(lease, report) &&
+  report.relinquished?.term !== lease.term;
 
 const changesKeys = (config: ValidatorConfig, report: NodeReport | undefined): boolean =>
   listDifferentIdentity(keyFields.parse(config.chain), report?.build ?? '').length > 0;
@@ -199,13 +210,14 @@ export const reinstate: Task<
   requireNoOwnKey({ config, lease, reports }, 'CandidateNotReady');
   await logVotes(deps, { lease, reports }, signal);
 
-  const wasHealthy = plan?.kind === 'switchover';
+  const mustRecover = input.ifAlive === true && plan?.kind !== 'switchover';
   const report = reports.find((found) => found?.node === node.id);
   const [restart, head, failedTrial] = await Promise.all([
     readRestart(deps, { config, lease, plan, report }, signal),
     deps.chains.getHead(config, signal),
     findReasonToSpare(deps, { config, lease, reports }, signal),
-    input.ifAlive === true && requireLivingHolder(deps, { config, lease, wasHealthy }, signal),
+    (input.ifAlive === true || wouldForfeitLapse({ config, lease, report })) &&
+      requireLivingHolder(deps, { config, lease, mustRecover }, signal),
   ]);
   const lower = await getApprovedLowering(
     deps,

@@ -1,3 +1,4 @@
+import { predictLapse } from '../../core/failover/readiness/lapse-outlook.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import {
   acceptsEvidence,
@@ -64,6 +65,7 @@ const seekLapse = async ({
   lease,
   report,
   waitedMs,
+  pass,
   signal,
 }: ProofSearch): Promise<Proof> => {
   const readCandidateReport = () =>
@@ -71,6 +73,12 @@ const seekLapse = async ({
       .readReport(lease.validator, lease.candidate, signal)
       .catch(logAndReturn("Reading the candidate's report", undefined));
   const candidate = report?.asks === undefined ? undefined : await readCandidateReport();
+  if (report && (candidate || !report.asks)) {
+    const reports = { [lease.candidate]: candidate, [lease.holder]: report };
+    const lapse = predictLapse({ config, lease, reports }, lease.candidate);
+    if (lapse.isExpected) pass.progress.lapseDueMs = lapse.waitMs;
+    else delete pass.progress.lapseDueMs;
+  }
   const proof = proveLapsed(lease, report, {
     waitedMs,
     timing: config.timing,

@@ -9,6 +9,7 @@ import {
 } from '../../core/failover/fencing/power-cut.ts';
 import { getTakeoverWait } from '../../core/guard/takeover-wait.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
+import { stopsWithoutTable } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { ProofSearch } from './proof-search.ts';
@@ -83,7 +84,7 @@ const keepsSigning = async (search: ProofSearch): Promise<boolean> => {
   const { deps, lease, report, plan, signal } = search;
   const isUrgent = plan === undefined || (plan.kind === 'failover' && plan.resumes === undefined);
   if (isUrgent || report === undefined || report.floor >= lease.term) return false;
-  if (!report.signing || (report.armed && report.asks === undefined)) return false;
+  if (!report.signing || stopsWithoutTable(report)) return false;
   const watched = await deps.records
     .readWatch(lease.validator, homeVantage, signal)
     .catch(logAndReturn('Reading the verdict', undefined));
@@ -117,6 +118,19 @@ const canProvePowerOff = async ({ deps, config, lease, signal }: ProofSearch): P
 };
 
 /**
+ * When the lapse that this fence waits for is due, or null. An attestation interrupts the wait, so it
+ * comes first only if the lapse is far off, and Watch's retry does not ask again.
+ */
+export const getAwaitedLapseMs = (search: ProofSearch): number | null => {
+  const { config, plan, attestation, pass } = search;
+  const { lapseDueMs } = pass.progress;
+  if (lapseDueMs === undefined) return null;
+  const isRetry = plan?.resumes !== undefined && plan.cause.kind !== 'operator';
+  const mayAsk = acceptsEvidence(config.policy, 'attested') && !attestation && !isRetry;
+  return mayAsk && lapseDueMs > 2 * config.timing.fenceDeadlineMs ? null : lapseDueMs;
+};
+
+/**
  * True if the machine is lost, only an attestation can prove that, and an operator has already been
  * called. Otherwise the fence waits for its deadline, so that a reboot pages nobody.
  */
@@ -130,6 +144,6 @@ export const isAttestationDue = async (search: ProofSearch): Promise<boolean> =>
       (plan.resumes ?? plan.undoes) !== undefined);
   if (!acceptsEvidence(policy, 'attested') || attestation || !hasOperator) return false;
   if (waitedMs < timing.powerOffAfterMs || !isHolderSilent(search)) return false;
-  if (acceptsEvidence(policy, 'lapsed') || (await canProvePowerOff(search))) return false;
+  if (getAwaitedLapseMs(search) !== null || (await canProvePowerOff(search))) return false;
   return decidePowerCut(await readSignsOfLife(search)).action === 'cut';
 };

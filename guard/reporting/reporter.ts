@@ -1,6 +1,6 @@
 import type { Health } from '../../chains/interface/node/driver.ts';
 import { BatonError } from '../../core/errors.ts';
-import { appendProtocols } from '../../core/guard/builds.ts';
+import { appendProtocols, separatesPromises } from '../../core/guard/builds.ts';
 import { fitTiming, hasArmedTerm } from '../../core/guard/declaration.ts';
 import { pickDistress, toDistressFields, type Distress } from '../../core/guard/distress.ts';
 import { maxReportIntervalMs } from '../../core/guard/pace.ts';
@@ -351,11 +351,20 @@ export class Reporter {
       this.#options.deleteTermRecord?.();
       if (lost.relinquished) deleteWatermark();
     }
-    const next = this.#buildReport({ ...lost, ...changes });
-    const condition = buildReportCondition(this.#state);
     const takeover = this.isAwaitingTakeover
-      ? { before: this.lastReport, ended: this.#hasPreviousEnded(), timing: config.timing }
+      ? {
+          before: this.lastReport,
+          ended: this.#hasPreviousEnded(),
+          separatesPromises: separatesPromises(this.lastReport?.build ?? ''),
+          timing: config.timing,
+        }
       : null;
+    // The first report already tells the next guard what it must assume, in case it is the last.
+    const promises = takeover
+      ? assumePromisesAtStart(takeover, clock.monotonicMs())
+      : this.#promises;
+    const next = this.#buildReport({ ...lost, ...changes }, promises);
+    const condition = buildReportCondition(this.#state);
     const sentMs = clock.monotonicMs();
     const progress = { writer: next.writer, acked: next.after, sent: next.sequence };
     if (takeover) memory.saveTakeover(progress, takeover.before?.writer);
@@ -440,7 +449,10 @@ export class Reporter {
     return pickDistress(this.distress, this.health.distress);
   }
 
-  #buildReport(changes: Partial<ReportFields>): NodeReport & { writer: string; after: number } {
+  #buildReport(
+    changes: Partial<ReportFields>,
+    promises: Promises | null,
+  ): NodeReport & { writer: string; after: number } {
     const { config, clock, diskFreeBytes } = this.#options;
     const last = this.lastReport;
     const { armedTerm, armed, asks, leaseMs, relinquished } = { ...last, ...changes };
@@ -449,7 +461,7 @@ export class Reporter {
     const highestTermSeen = Math.max(changes.floor ?? 0, last?.floor ?? 0);
     const termFields =
       config.onControlPlaneLoss === 'ask'
-        ? buildPromiseFields({ highestTermSeen }, this.#promises, clock.monotonicMs())
+        ? buildPromiseFields({ highestTermSeen }, promises, clock.monotonicMs())
         : { floor: highestTermSeen };
     return {
       validator: config.validator,

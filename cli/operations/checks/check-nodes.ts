@@ -65,7 +65,10 @@ export const checkValidators = async (
         : [];
     return [
       ...checkOutage(config, isHomeRegion),
-      checkMachineLoss(state, tests),
+      checkMachineLoss(
+        'value' in reports && !isPrepared ? state : { ...state, lease: undefined },
+        tests,
+      ),
       ...checkSwitches(state),
       ...checkSwitchWarnings(config, tests),
       ...checkMachines(facts, config),

@@ -21,6 +21,7 @@ import { areBuildsCompatible, formatBuild } from '../../../core/guard/builds.ts'
 import { awaitsHandOver } from '../../../core/failover/readiness/own-key.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../../core/safety/lease.ts';
+import { isArmed } from '../../../core/safety/proofs.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import type { EpochMs } from '../../../core/safety/time.ts';
 import { adviseOnUnlisted } from '../../../core/problems/unlisted-members.ts';
@@ -227,7 +228,7 @@ const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports):
   }
   if (!report)
     return diagnose('unknown', 'Its guard is not reporting.', `baton status ${config.id}`);
-  return report.armed && report.armedTerm === lease.releasedTerm
+  return isArmed(lease, report)
     ? ok(
         `It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`,
       )

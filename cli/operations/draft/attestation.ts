@@ -9,7 +9,11 @@ const assumption = 'An approver attests only after making sure that the machine 
 /** The names of the nodes whose loss nothing could prove, before any switch has been confirmed. */
 export const listUnprovableNodes = (config: ValidatorConfig): string[] =>
   config.nodes
-    .filter((node) => config.custody !== 'gate' && getLossProof(config.policy, node, []) === null)
+    .filter(
+      (node) =>
+        config.custody !== 'gate' &&
+        getLossProof({ config, confirmedSwitches: [] }, node.id) === null,
+    )
     .map(({ name }) => name);
 
 /** @param effective the policy with its defaults, which depend on the chain. */

@@ -7,6 +7,7 @@ import { parseFailureMessage } from '../failure-cause.ts';
 import { isInPlace, type Plan } from '../plan.ts';
 import { explainNoDuties } from './preconditions.ts';
 import {
+  type FenceFacts,
   type OutlookInput,
   predictEvidence,
   canProve,
@@ -76,10 +77,19 @@ export const checkReleaseFailure = (
   return new BatonError('KeyServiceFailed', message, { fix });
 };
 
+/**
+ * A holder that signs on promises is cut off from AWS, and the new term alone stops it, because its
+ * peers then refuse. That an unchecked SSM agent might respond is too little to risk that.
+ */
+const getFences = ({ lease, reports, silent, fences }: OutlookInput): FenceFacts =>
+  silent.includes(lease.holder) && reports[lease.holder]?.asks && !('value' in fences.agent)
+    ? { ...fences, agent: { value: 'presumed, because its guard is silent' } }
+    : fences;
+
 /** Refuses if every kind of evidence that the policy accepts is known to be unavailable. */
 export const checkProofPossible = (input: OutlookInput): BatonError | null => {
   const { config, lease } = input;
-  const prospects = predictEvidence(input);
+  const prospects = predictEvidence({ ...input, fences: getFences(input) });
   if (canProve(prospects)) return null;
   return new BatonError('EvidenceImpossible', explainNoProof(config, lease, prospects), {
     fix: `baton doctor ${config.id}`,

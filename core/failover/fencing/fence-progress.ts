@@ -37,6 +37,8 @@ export const fenceProgress = z.object({
   hasOrdered: z.boolean().optional(),
   /** Until when a provider's switch may need for its proof. The fence does not give up earlier. */
   switchDueMs: z.number().optional(),
+  /** When the evidence `lapsed` is due, as of the last reports that could be read. */
+  lapseDueMs: z.number().optional(),
   /** The fence has given up. It sends nothing more, and waits for what it has sent. */
   isEnding: z.boolean().optional(),
   firstOff: z

@@ -6,7 +6,7 @@ import type { ApprovalRecord } from '../../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import type { CutGuard } from '../../safety/power-proof.ts';
-import type { NodeReport } from '../../safety/report.ts';
+import { stopsWithoutTable, type NodeReport } from '../../safety/report.ts';
 import { durationMs } from '../../safety/time.ts';
 import { lapseMs } from '../../safety/timing.ts';
 import type { VerdictState } from '../../watch/verdict.ts';
@@ -123,8 +123,9 @@ const getStopSilenceMs = ({ config, report, isPrepared }: Neighbour): number => 
   // It signs without its guard.
   if (isPrepared || reportsDistress(report, 'KeysActive')) return Infinity;
   if (config.custody === 'gate') return memberSilenceMs;
-  const stopsWithoutTable = report?.armed === true && report.asks === undefined;
-  return stopsWithoutTable ? lapseMs(durationMs(report.leaseMs), config.timing) : Infinity;
+  return report && stopsWithoutTable(report)
+    ? lapseMs(durationMs(report.leaseMs), config.timing)
+    : Infinity;
 };
 
 const hasFailed = ({ config, lease, verdict, isPrepared }: Neighbour): boolean => {

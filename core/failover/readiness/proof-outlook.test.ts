@@ -57,7 +57,7 @@ const buildInput = ({ holder = {}, change, more = {} }: Overrides = {}): Outlook
   return {
     config: makeConfig(change),
     lease,
-    reports: { [amber]: report },
+    reports: { [amber]: report, [cedar]: makeReport({ node: cedar, promised: false }) },
     silent: silent ? [amber] : [],
     confirmedSwitches: [],
     to: cedar,

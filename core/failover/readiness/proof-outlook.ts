@@ -1,15 +1,20 @@
 import { describeFacts } from '../../approvals/attestation.ts';
 import { type Policy, type ValidatorConfig, nodeName } from '../../config/config.ts';
-import { describeUnconfirmed, findNodePower, isProviderPower } from '../../config/power.ts';
+import { describeUnconfirmed, findNodePower } from '../../config/power.ts';
 import { getPrincipalName } from '../../safety/approval.ts';
 import type { EvidenceKind } from '../../safety/evidence.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
-import { checkMemoryLost } from '../../safety/power-proof.ts';
-import { acceptsEvidence } from '../../safety/proofs.ts';
-import { durationMs } from '../../safety/time.ts';
-import { lapseMs } from '../../safety/timing.ts';
+import {
+  provePoweredOff,
+  requestedStopReason,
+  type Ec2InstanceState,
+} from '../../safety/power-proof.ts';
+import { acceptsEvidence, proveRelinquished } from '../../safety/proofs.ts';
+import { replaceIdsWithNames } from '../../format.ts';
 import type { Observed } from '../../observed.ts';
+import { predictLapse, supposeTermTaken } from './lapse-outlook.ts';
+import { hasUsableSwitch } from './machine-loss.ts';
 import type { ValidatorState } from './validator-state.ts';
 
 /**
@@ -107,7 +112,7 @@ const predictRelinquished = ({
   silent,
   fences,
 }: OutlookInput): ExplainedOutlook => {
-  if (lease.phase === 'FENCING' && reports[lease.holder]?.relinquished?.term === lease.term) {
+  if (proveRelinquished(lease, reports[lease.holder], { atMs: 0 }).outcome === 'proof') {
     return ['expected', `Its guard has given up term ${lease.term}.`];
   }
   if (!silent.includes(lease.holder) && reports[lease.holder]) {
@@ -138,52 +143,50 @@ const predictStopped = ({ fences }: OutlookInput): ExplainedOutlook => {
   ];
 };
 
+/** The instance once EC2 has carried out Baton's order, or what it is already doing. */
+const supposeStopped = (instance: InstanceFacts): Ec2InstanceState => {
+  const { state, hibernates = false, spot = false, reason = '' } = instance;
+  if (goneStates.includes(state)) return { state: 'terminated', hibernates, spot, reason };
+  const isOff = state === 'stopped' || state === 'stopping';
+  return { state: 'stopped', hibernates, spot, reason: isOff ? reason : requestedStopReason };
+};
+
+const describeEc2Proof = (state: string): string => {
+  const shown = `EC2 shows it as ${state}`;
+  if (state === 'terminated' || state === 'stopped') {
+    return `${shown}: that counts as proof once the term is taken.`;
+  }
+  return state === 'shutting-down' || state === 'stopping'
+    ? `${shown}: that counts as proof once it has finished.`
+    : `${shown}, and Baton will stop it once the term is taken.`;
+};
+
 /** Assumes that the configuration lets EC2 power the node off. */
-const predictEc2PowerOff = ({ lease, fences }: OutlookInput): ExplainedOutlook => {
-  const state = getEc2State(fences);
+const predictEc2PowerOff = ({ lease, to, fences }: OutlookInput): ExplainedOutlook => {
   const { machine, stack } = fences;
+  const { validator, holder: node } = lease;
   if (machine !== null && !('value' in machine)) return ['unknown', getFailureReason(machine)];
   if (machine === null || !machine.value) {
-    return ['never', `EC2 cannot find ${lease.holder}, so it cannot confirm that it is off.`];
+    return ['never', `EC2 cannot find ${node}, so it cannot confirm that it is off.`];
   }
-  if (state === 'terminated') {
-    return ['expected', 'EC2 shows it as terminated: that counts as proof once the term is taken.'];
-  }
-  if (state === 'shutting-down') {
-    return [
-      'expected',
-      'EC2 shows it as shutting-down: that counts as proof once it has finished.',
-    ];
-  }
-  if (machine.value.hibernates) {
-    return [
-      'never',
-      `EC2 shows it as ${state}, and hibernation is enabled: a stop does not prove that its memory is gone.`,
-    ];
-  }
-  if (machine.value.tag !== stack) {
+  const { state, tag } = machine.value;
+  if (tag !== stack && !isGone(fences)) {
     return [
       'never',
       `EC2 shows it as ${state}, and without the tag baton=${stack} nothing may stop it.`,
     ];
   }
-  const memoryRisk = checkMemoryLost({
-    hibernates: false,
-    spot: false,
-    reason: '',
-    ...machine.value,
+  const taken = supposeTermTaken(lease, to);
+  const instance = supposeStopped(machine.value);
+  const proof = provePoweredOff(taken, {
+    request: { validator, node, term: taken.term, power: { kind: 'ec2' } },
+    ordered: true,
+    reading: { kind: 'ec2', node, instance, stopResponse: instance.state },
+    atMs: 0,
   });
-  // A running instance gets a new reason when Baton stops it.
-  if (memoryRisk !== null && (state === 'stopped' || state === 'stopping')) {
-    return ['never', `EC2 shows it as ${state}, but ${memoryRisk}. Terminating it would be proof.`];
-  }
-  if (state === 'stopped') {
-    return ['expected', 'EC2 shows it as stopped: that counts as proof once the term is taken.'];
-  }
-  if (state === 'stopping') {
-    return ['expected', 'EC2 shows it as stopping: that counts as proof once it has finished.'];
-  }
-  return ['expected', `EC2 shows it as ${state}, and Baton will stop it once the term is taken.`];
+  return proof.outcome === 'proof'
+    ? ['expected', describeEc2Proof(state)]
+    : ['never', `Only terminating it would be proof. A stop ends like this: ${proof.reason}.`];
 };
 
 const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
@@ -195,8 +198,8 @@ const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
     ];
   }
   if (power.kind === 'ec2') return predictEc2PowerOff(input);
-  const { config, lease, confirmedSwitches } = input;
-  if (isProviderPower(power) && !confirmedSwitches.includes(lease.holder)) {
+  const { config, lease } = input;
+  if (!hasUsableSwitch(input, lease.holder)) {
     return ['never', describeUnconfirmed(config.id, nodeName(config, lease.holder))];
   }
   return [
@@ -205,22 +208,14 @@ const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
   ];
 };
 
-const predictLapsed = ({ lease, reports, config, to }: OutlookInput): ExplainedOutlook => {
-  const report = reports[lease.holder];
-  if (!report?.armed || report.armedTerm !== lease.releasedTerm) {
-    return ['never', `Its guard did not declare itself armed for term ${lease.releasedTerm}.`];
-  }
-  if (report.asks && !report.asks.includes(to)) {
-    return [
-      'never',
-      `Its guard keeps signing while its peers promise, and ${to} was not one of its peers in term ${lease.releasedTerm}.`,
-    ];
-  }
-  const waitMs = lapseMs(durationMs(report.leaseMs), config.timing);
-  return [
-    'expected',
-    `Its guard was armed for term ${lease.releasedTerm}: it will have stopped ${waitMs} ms after the term is taken.`,
-  ];
+const predictLapsed = (input: OutlookInput): ExplainedOutlook => {
+  const lapse = predictLapse(input, input.to);
+  return lapse.isExpected
+    ? [
+        'expected',
+        `Its guard was armed for term ${input.lease.releasedTerm}: it will have stopped ${lapse.waitMs} ms after the term is taken.`,
+      ]
+    : ['never', `A lapse would not count: ${replaceIdsWithNames(input, lapse.reason)}.`];
 };
 
 /** Whether an approver entry covers everyone who can assume a role. */

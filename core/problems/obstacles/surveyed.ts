@@ -1,4 +1,5 @@
 import { nodeName, type NodeConfig, type ValidatorConfig } from '../../config/config.ts';
+import { explainMissingLapse, getLossProof } from '../../failover/readiness/machine-loss.ts';
 import { awaitsHandOver, findReleaseObstacle } from '../../failover/readiness/own-key.ts';
 import {
   canProve,
@@ -6,7 +7,9 @@ import {
   uncheckedFences,
 } from '../../failover/readiness/proof-outlook.ts';
 import { getReadiness, moveKinds } from '../../failover/readiness/standby.ts';
+import { replaceIdsWithNames } from '../../format.ts';
 import type { Lease } from '../../safety/lease.ts';
+import { isArmed } from '../../safety/proofs.ts';
 import { isIdle, toValidatorState } from '../nodes.ts';
 import { describePause } from '../pause.ts';
 import type { Sighting } from '../problem.ts';
@@ -66,23 +69,32 @@ const isUnarmed = ({ config, lease, reports }: LeasedSnapshot): boolean => {
   if (!report || lease.phase !== 'HELD' || config.policy.onControlPlaneLoss === 'hold') {
     return false;
   }
-  return !report.armed || report.armedTerm !== lease.releasedTerm;
+  return !isArmed(lease, report);
+};
+
+const checkProof = (snapshot: LeasedSnapshot): Sighting[] => {
+  const { config, lease } = snapshot;
+  const state = { ...toValidatorState(snapshot, config), lease, fences: uncheckedFences };
+  const node = nodeName(config, lease.holder);
+  const proofs = listStandbys(snapshot).map(({ id }) => predictEvidence({ ...state, to: id }));
+  if (lease.phase === 'FENCED' || proofs.length === 0) return [];
+  if (!proofs.some(canProve)) return [{ node }];
+  // The operators count on a lapse if the machine is lost. An unarmed guard has its own obstacle.
+  const reason = explainMissingLapse(state, lease.holder);
+  if (reason === null || lease.phase !== 'HELD' || isUnarmed(snapshot)) return [];
+  const detail = `if it is lost, a lapse would not count, because ${replaceIdsWithNames(snapshot, reason)}`;
+  return sightIf(getLossProof(state, lease.holder) === null, { node, detail, hasSpare: true });
 };
 
 const checkNodes = (snapshot: LeasedSnapshot): Sightings => {
   const { config, lease, reports } = snapshot;
-  const state = { ...toValidatorState(snapshot, config), lease, fences: uncheckedFences };
   const holder = { node: nodeName(config, lease.holder) };
   const ownKey = findReleaseObstacle({ config, lease, reports: Object.values(reports) });
-  const proofs = listStandbys(snapshot).map(({ id }) => predictEvidence({ ...state, to: id }));
   return {
     StandbyNotReady: checkStandbys(snapshot),
     OwnKey: sightIf(ownKey !== null, { detail: ownKey?.message }),
     GuardUnarmed: sightIf(isUnarmed(snapshot), holder),
-    NoProof: sightIf(
-      lease.phase !== 'FENCED' && proofs.length > 0 && !proofs.some(canProve),
-      holder,
-    ),
+    NoProof: checkProof(snapshot),
   };
 };
 

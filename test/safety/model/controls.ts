@@ -1,5 +1,6 @@
 import { approvalModel } from './approval.ts';
 import { arbiterModel } from './arbiter.ts';
+import { copiesModel } from './ask/copies.ts';
 import { askModel } from './ask/model.ts';
 import type { AskBreak, AskScope } from './ask/world.ts';
 import { attestationBreaks, attestationModel, type AttestationBreak } from './attestation.ts';
@@ -291,6 +292,12 @@ export const controls: readonly Control[] = [
       erase(askModel(`ask-${broken}`, { ...baseAsk, ...overrides, broken: broken as AskBreak })),
     maxStates: defaultMaxStates,
   })),
+  {
+    name: 'ask-old-build',
+    about: "a guard takes an old build's report of a promise to leave out other machines",
+    model: () => erase(copiesModel('ask-old-build', { trustsOldBuilds: true })),
+    maxStates: defaultMaxStates,
+  },
   ...Object.entries(tableBreaks).map(([broken, about]) => ({
     name: `table-${broken}`,
     about,

@@ -101,6 +101,7 @@ const cheap = [
   'reboot-identity',
   'ask-not-asked',
   'ask-instants',
+  'ask-old-build',
   'commands-unread',
   'commands-stale-report',
   'cut-off-kept-key',

@@ -1,5 +1,6 @@
 import { approvalModel, type ApprovalScope } from './approval.ts';
 import { arbiterModel, type ArbiterScope } from './arbiter.ts';
+import { copiesModel } from './ask/copies.ts';
 import { askModel } from './ask/model.ts';
 import type { AskScope } from './ask/world.ts';
 import { attestationModel } from './attestation.ts';
@@ -118,6 +119,13 @@ const ask = (name: string, about: string, overrides: Partial<AskScope>): Scope =
   model: () => erase(askModel(name, { ...baseAsk, ...overrides })),
   maxStates: defaultMaxStates,
 });
+
+const askCopies: Scope = {
+  name: 'ask-copies',
+  about: 'a standby restarts and is copied, with guards of old and new builds',
+  model: () => erase(copiesModel('ask-copies', { trustsOldBuilds: false })),
+  maxStates: defaultMaxStates,
+};
 
 const guardRestart = (accepts: FenceScope['accepts']): Scope =>
   fence('guard-restart', 'a daemon signs on without its guard, and the next guard may adopt it', {
@@ -294,6 +302,7 @@ export const scopes: readonly Scope[] = [
     added: true,
     deaths: 0,
   }),
+  askCopies,
   table(
     'table',
     'the lease table is copied at any moment, and guards go over to the copy one by one',
@@ -354,6 +363,7 @@ export const quickScopes: readonly Scope[] = [
     armed: false,
   }),
   ask('ask', 'holders that keep signing on promises', { deaths: 0 }),
+  askCopies,
   table(
     'table',
     'the lease table is copied at any moment, and guards go over to the copy one by one',

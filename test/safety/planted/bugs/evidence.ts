@@ -96,13 +96,13 @@ export const evidenceBugs: readonly Bug[] = [
   {
     name: 'lapse-armed-in-any-term',
     story: 'A guard that was armed in an earlier term counts as armed.',
-    edits: [edit('core/safety/proofs.ts', '|| report.armedTerm !== lease.releasedTerm', '')],
+    edits: [edit('core/safety/proofs.ts', ' && report.armedTerm === lease.releasedTerm', '')],
     catchers: [quick('lapse')],
   },
   {
     name: 'hold-counts-as-armed',
     story: 'A lapse counts for a guard with policy hold, which signs through an outage.',
-    edits: [edit('core/safety/proofs.ts', 'if (!report.armed || report', 'if (report')],
+    edits: [edit('core/safety/proofs.ts', 'report.armed && report', 'report')],
     catchers: [quick('lapse')],
   },
   {
