@@ -2,6 +2,7 @@ import { countTries, isByWatch } from '../failover/attempts.ts';
 import { getLimitEndMs } from '../failover/assess/validator-limits.ts';
 import { isNodeReady, listCurrentAttempts, type RetryFacts } from '../failover/assess/retry.ts';
 import { isStandbySigning } from '../failover/readiness/distinct-keys.ts';
+import { missesLapse } from '../failover/readiness/lapse-outlook.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { acceptsEvidence, proveRelinquished } from '../safety/proofs.ts';
 import { isMidMove } from '../safety/resumption.ts';
@@ -42,7 +43,9 @@ const needsNoAttestation = ({ config, lease, reports, nowMs }: WithdrawalFacts):
  * is ready, so the request is withdrawn only once: approvers must get time to answer the next.
  */
 const canFinishUnapproved = (facts: WithdrawalFacts): boolean =>
-  [facts.lease.candidate, facts.lease.holder].some((node) => isNodeReady(facts, node)) &&
+  [facts.lease.candidate, facts.lease.holder].some(
+    (node) => isNodeReady(facts, node) && !missesLapse(facts, node),
+  ) &&
   !listCurrentAttempts({ ...facts, outage: null }).some(({ end }) => end?.name === 'Withdrawn');
 
 /** Assess may still see the obstacle, and approvers must then get time to answer. */

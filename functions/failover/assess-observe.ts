@@ -11,6 +11,7 @@ import { findObstacle } from '../../core/failover/readiness/stuck-standby.ts';
 import { hasPendingKeys } from '../../core/safety/approved-term.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import { missesLapse } from '../../core/failover/readiness/lapse-outlook.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { isAwaitingDuty } from '../../core/watch/recovery.ts';
@@ -117,7 +118,8 @@ const waitForCandidates = (
     const isReady = (node: NodeId): boolean =>
       watched.includes(node) &&
       getReadiness({ ...facts, ...rest, head }, node, moveKinds.manual).reason === null;
-    if (isResumed && isReady(lease.candidate)) return true;
+    const isPreferred = isResumed && !missesLapse({ config, lease, reports }, lease.candidate);
+    if (isPreferred && isReady(lease.candidate)) return true;
     // A drained machine may be rebooting, and matters only to a failover that has no other.
     return silent.every((id) => drains[id] === 'drained') && (isPatient || watched.some(isReady));
   };

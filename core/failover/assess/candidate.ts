@@ -1,15 +1,14 @@
 import { hashWithoutKeys } from '../../config/key-fields.ts';
 import { nodeName } from '../../config/config.ts';
 import { explainPendingOrder } from '../fencing/power-order.ts';
-import { predictLapse } from '../readiness/lapse-outlook.ts';
+import { missesLapse } from '../readiness/lapse-outlook.ts';
 import { getLossProof } from '../readiness/machine-loss.ts';
 import { findObservedFault } from '../readiness/observations.ts';
 import { findReleaseObstacle } from '../readiness/own-key.ts';
 import { findWayBack } from '../../safety/approved-term.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
-import { acceptsEvidence } from '../../safety/proofs.ts';
-import { isAlreadyApproved, isMidMove, mayKeepTerm } from '../../safety/resumption.ts';
+import { isAlreadyApproved, isMidMove } from '../../safety/resumption.ts';
 import { formatDuty } from '../../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
 import { isTermRequested, needsOwnFence } from './holder-term.ts';
@@ -93,16 +92,6 @@ const getTier = (input: AssessInput, lease: Lease, node: NodeId): (typeof tiers)
   return isDraining ? 'draining' : 'standby';
 };
 
-/** True if a move to this node may need the proof `lapsed`, and would not get it. */
-const lacksLapse = (input: AssessInput, lease: Lease, node: NodeId): boolean => {
-  const { config, request, reports } = input;
-  const isHolderResponsive = request.kind === 'switchover' && !input.silent.includes(lease.holder);
-  if (isHolderResponsive) return false;
-  if (!acceptsEvidence(config.policy, 'lapsed')) return false;
-  if (mayKeepTerm(lease, config.policy, Object.values(reports))) return false;
-  return node !== lease.holder && !predictLapse({ ...input, lease }, node).isExpected;
-};
-
 const compareCandidates = (
   input: AssessInput,
   lease: Lease,
@@ -113,10 +102,13 @@ const compareCandidates = (
   const compare = compareNodes(config, { leaving, reports });
   const rank = (node: NodeId): number => tiers.indexOf(getTier(input, lease, node));
   const isFaulty = (node: NodeId): number => Number(findObservedFault(input, node) !== null);
-  const byLapse = (a: NodeId, b: NodeId): number =>
-    Number(lacksLapse(input, lease, a)) - Number(lacksLapse(input, lease, b));
+  const facts = { ...input, lease };
+  // The holder of a planned move is presumed to respond, and its last check makes sure.
+  const isPassedOver = (node: NodeId): number =>
+    Number(request.kind === 'failover' && missesLapse(facts, node));
+  const byLapse = (a: NodeId, b: NodeId): number => isPassedOver(a) - isPassedOver(b);
   // Without a power switch, a move that lacks the lapse cannot finish by itself.
-  const needsLapse = getLossProof({ ...input, lease }, lease.holder) === 'lapsed';
+  const needsLapse = getLossProof(facts, lease.holder) === 'lapsed';
   return (a, b) =>
     (needsLapse ? byLapse(a, b) : 0) ||
     isFaulty(a) - isFaulty(b) ||

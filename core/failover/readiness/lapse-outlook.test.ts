@@ -37,7 +37,7 @@ const situations = fc.record({
   drift: fc.double({ min: 0, max: 0.2, noNaN: true }),
 });
 
-test('a lapse is predicted exactly if the fence gets it, and by the predicted time', () => {
+test('a lapse is predicted exactly if the fence gets it, and by the predicted time', async () => {
   const outcomes = new Set<string>();
   const property = fc.property(situations, (situation) => {
     const { phase, standby, hasPredecessorEnded: ended, startedMsAgo, drift } = situation;
@@ -63,7 +63,7 @@ test('a lapse is predicted exactly if the fence gets it, and by the predicted ti
     expect(outcome).toBe(outlook.isExpected ? 'proof' : 'none');
     outcomes.add(`${outcome}${holder?.asks ? ' under ask' : ''}`);
   });
-  fc.assert(property, { seed: 1, numRuns: 2_000 });
+  await fc.assert(property, { seed: 1, numRuns: 2_000 });
   expect(outcomes.size).toBe(4);
 });
 

@@ -3,8 +3,9 @@ import { separatesPromises } from '../../guard/builds.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import { applyWrite, takeTerm, type Lease } from '../../safety/lease.ts';
 import { rulesOutOtherPromisers } from '../../safety/peer-promises.ts';
-import { proveLapsed } from '../../safety/proofs.ts';
+import { acceptsEvidence, proveLapsed } from '../../safety/proofs.ts';
 import type { NodeReport } from '../../safety/report.ts';
+import { mayKeepTerm } from '../../safety/resumption.ts';
 import { durationMs } from '../../safety/time.ts';
 import { lapseMs, maxPromiseMs } from '../../safety/timing.ts';
 
@@ -14,7 +15,7 @@ import { lapseMs, maxPromiseMs } from '../../safety/timing.ts';
  */
 
 export interface LapseFacts {
-  readonly config: Pick<ValidatorConfig, 'timing' | 'nodes'>;
+  readonly config: Pick<ValidatorConfig, 'timing' | 'nodes' | 'policy'>;
   readonly lease: Lease;
   readonly reports: Readonly<Record<string, NodeReport | undefined>>;
 }
@@ -64,4 +65,12 @@ export const explainNoLapse = (facts: LapseFacts): string | null => {
   const outlooks = (standbys.length > 0 ? standbys : [holder]).map((id) => predictLapse(facts, id));
   const reasons = outlooks.flatMap((outlook) => (outlook.isExpected ? [] : outlook.reason));
   return reasons.length < outlooks.length ? null : [...new Set(reasons)].join('; ');
+};
+
+/** True if a move to this node still needs a proof, and only a move to another would get a lapse. */
+export const missesLapse = (facts: LapseFacts, node: NodeId): boolean => {
+  const { config, lease, reports } = facts;
+  if (node === lease.holder || !acceptsEvidence(config.policy, 'lapsed')) return false;
+  if (mayKeepTerm(lease, config.policy, Object.values(reports))) return false;
+  return !predictLapse(facts, node).isExpected && explainNoLapse(facts) === null;
 };

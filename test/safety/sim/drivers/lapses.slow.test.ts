@@ -69,10 +69,10 @@ const readForecast = async (deployment: Deployment) => {
   const environment = new SimEnvironment(deployment);
   const checked = await environment.type(robin, (context) => doctor(context, validator, {}));
   const shown = await environment.type(robin, (context) => status(context, validator, {}));
+  const [entry] = 'validators' in shown.json ? shown.json.validators : [];
   return {
     loss: checked.json.findings.find(({ check }) => check === 'machine-loss')?.state,
-    hasObstacle:
-      shown.json.validators[0]?.obstacles?.some(({ code }) => code === 'NoProof') ?? false,
+    hasObstacle: entry?.obstacles?.some(({ code }) => code === 'NoProof') ?? false,
   };
 };
 const promised = { loss: 'ok', hasObstacle: false };
@@ -198,7 +198,7 @@ describe.each(names)('%s', (name) => {
           signer: 'cedar',
           proof: 'lapsed',
         });
-        expect(listEnds(deployment)).toContain('Unfenceable');
+        expect(listEnds(deployment).slice(0, -1)).toEqual(['Unfenceable']);
         expectCost(deployment, 3 * minuteMs);
       },
       (deployment) => getMachine(deployment, 'amber').setPeers([getMachine(deployment, 'cedar')]),
