@@ -4,6 +4,10 @@ export const getGuardUnit = ({ validator }: { readonly validator: string }): str
 export const getRestartCommand = (validator: string): string =>
   `sudo systemctl restart ${getGuardUnit({ validator })}`;
 
+/** It leaves a running guard alone. */
+export const getStartCommand = (validator: string): string =>
+  `sudo systemctl start ${getGuardUnit({ validator })}`;
+
 /** For a guard that a fence may have masked. */
 export const getUnmaskCommand = (validator: string): string =>
   `sudo systemctl unmask ${getGuardUnit({ validator })} && ${getRestartCommand(validator)}`;

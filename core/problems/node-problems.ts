@@ -1,7 +1,13 @@
 import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
-import { isHolderSuperseded } from '../failover/readiness/distinct-keys.ts';
+import { isHolderSuperseded, isStandbySigning } from '../failover/readiness/distinct-keys.ts';
 import { endWithPeriod, formatDuration } from '../format.ts';
-import { getLogCommand, getRestartCommand, getUnmaskCommand } from '../guard/installed-facts.ts';
+import {
+  getLogCommand,
+  getRestartCommand,
+  getStartCommand,
+  getUnmaskCommand,
+} from '../guard/installed-facts.ts';
+import { maySignOnPromises } from '../guard/peer-reliance.ts';
 import {
   describeDifferentSettings,
   isNamedByTerm,
@@ -33,6 +39,28 @@ export const listOpenGates = (
   return [{ code: 'TwoGates', text, command: `baton doctor ${validator}` }];
 };
 
+/**
+ * A guard that restarts without AWS can neither fetch the key nor promise. So while the validator may
+ * be signing through a silent guard, the advice is to repair the route. Null if a restart is harmless.
+ */
+const adviseAgainstRestart = (
+  snapshot: ValidatorSnapshot,
+  { health, nodes }: Evaluation,
+  { id, name, holder, guard }: NodeView,
+): Advice | null => {
+  const { validator, reports } = snapshot;
+  if (guard !== 'silent' || health === 'failing' || health === 'inactive') return null;
+  // That guard has restarted already.
+  if (getTakeoverWait(reports[id]) && health !== 'healthy') return null;
+  const silent = [id, ...nodes.filter((node) => node.guard === 'silent').map((node) => node.id)];
+  const isNeeded = holder
+    ? !isStandbySigning(reports)
+    : maySignOnPromises({ ...snapshot, silent }, id);
+  if (!isNeeded) return null;
+  const text = `The guard of ${name} is silent, but ${validator} may still be signing with its help. Do not restart that guard or its client: that could stop the validator until AWS is reachable. Start the machine if it is down, and otherwise repair its route to AWS. To start a guard that has stopped, run on ${name}:`;
+  return { text, command: getStartCommand(validator) };
+};
+
 const adviseOnSilence = (snapshot: ValidatorSnapshot, node: NodeView): Advice => {
   const unproven = findUnproven(snapshot, node);
   if (unproven?.lastResort) {
@@ -43,7 +71,7 @@ const adviseOnSilence = (snapshot: ValidatorSnapshot, node: NodeView): Advice =>
   const waitMs = getTakeoverWait(snapshot.reports[id])?.remainingMs;
   const text = waitMs
     ? `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Start the machine if it is down. Otherwise, only if the guard stays silent, on ${name}:`
-    : `The guard of ${name} is silent. Start the machine if it is down, and otherwise run on ${name}:`;
+    : `The guard of ${name} is silent. Start the machine if it is down. Otherwise check its route to AWS, and run on ${name}:`;
   return { text, command: getRestartCommand(snapshot.validator) };
 };
 
@@ -92,19 +120,23 @@ const checkSigner = (
 /** Never advises restarting a node that is being fenced, or that a failover is about to fence. */
 const checkNode = (
   snapshot: ValidatorSnapshot,
-  { health, couldMove }: Evaluation,
+  evaluation: Evaluation,
   node: NodeView,
 ): NodeFinding | null => {
+  const { health, couldMove } = evaluation;
   const { lease } = snapshot;
   const { name, holder, guard, current } = node;
   // A machine that is drained or was fenced is expected to be down.
   if (!holder && (node.drain !== null || node.quarantined)) return null;
   if (holder && snapshot.running.length > 0) return null;
+  const warning = adviseAgainstRestart(snapshot, evaluation, node);
   if (holder && (health === 'failing' || lease?.phase !== 'HELD')) {
     if (guard !== 'silent' || couldMove.answer !== 'no') return null;
+    if (warning) return { code: 'GuardSilent', ...warning };
     const text = `The guard of ${name} is silent, and no other node can take over. ${endWithPeriod(couldMove.reason)} Start the machine if it is down. A fence may have masked the guard. On ${name}:`;
     return { code: 'GuardSilent', text, command: getUnmaskCommand(snapshot.validator) };
   }
+  if (warning) return { code: 'GuardSilent', ...warning };
   if (guard === 'silent' || guard === 'never reported') {
     const isBeingAdded = guard === 'never reported' && !holder;
     return { code: 'GuardSilent', ...adviseOnSilence(snapshot, node), isExpected: isBeingAdded };

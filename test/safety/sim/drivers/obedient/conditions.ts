@@ -5,7 +5,6 @@ import type { ClientMachine } from '../client-machine.ts';
 type Check = (machine: ClientMachine) => boolean;
 
 const conditions: readonly (readonly [words: RegExp, check: Check])[] = [
-  [/if it is down, and otherwise/, ({ up }) => up],
   [/only if the guard stays silent/, ({ up, guard }) => up && guard === null],
   [/If you know that it works/, ({ up, guard }) => up && guard !== null],
   [/If (the machine|its holder|it) is (gone|lost)/i, ({ destroyed }) => destroyed],
