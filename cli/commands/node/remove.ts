@@ -43,7 +43,7 @@ import {
   type PreparedRemoval,
 } from './remove-prepared.ts';
 import { deploySite, machineRole, listSites } from '../../operations/nodes/sites.ts';
-import { requireGuardIsSpare } from '../../operations/nodes/spare-guard.ts';
+import { requireGuardIsSpare } from '../../operations/spare-guard.ts';
 import { runStep } from '../../operations/nodes/step.ts';
 import type { CommandResult } from '../../io/output.ts';
 import { diffValidator } from '../../operations/plan/changes.ts';
@@ -200,6 +200,8 @@ const removeGuard = async (
 
 /** Last, so that the same command can continue after a failure. */
 const removeFromFile = async (admin: Admin, entry: NodeEntry, file: string): Promise<string[]> => {
+  // A retired validator leaves the file whole. Without one node, it might be invalid.
+  if (await admin.records.past.retirement(entry.config.id)) return [];
   const stored = await readNodesConfig(admin, entry.config.id);
   const isDropped = stored !== undefined && (await dropEntry(file, entry, stored.config.holder));
   return isDropped ? [] : [`  Remove ${entryLabel(entry)} from ${file}.`];

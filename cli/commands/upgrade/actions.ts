@@ -20,7 +20,7 @@ import {
   runJob,
 } from '../../operations/nodes/installer.ts';
 import { requireAgent } from '../../operations/nodes/agents.ts';
-import { requireGuardIsSpare } from '../../operations/nodes/spare-guard.ts';
+import { requireGuardIsSpare } from '../../operations/spare-guard.ts';
 import { pollUntil, runStep } from '../../operations/nodes/step.ts';
 import type { ClientTarget } from './client.ts';
 import { type RollActions, upgradeStopped } from './roll.ts';

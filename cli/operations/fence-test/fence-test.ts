@@ -12,7 +12,7 @@ import { listWithNodes } from '../../../functions/queries/monitored.ts';
 import { requireTestCut } from '../../../functions/queries/test-cut.ts';
 import { requireNodesConfig } from '../../../functions/queries/validator.ts';
 import { nodeLabel, parseValidator, type Context } from '../context.ts';
-import { requireGuardIsSpare } from '../nodes/spare-guard.ts';
+import { requireGuardIsSpare } from '../spare-guard.ts';
 import { exitCodes } from '../../io/exit-codes.ts';
 import type { CommandResult } from '../../io/output.ts';
 import type { fenceTestJson } from './json.ts';

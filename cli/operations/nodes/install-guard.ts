@@ -13,7 +13,7 @@ import type { GuardEntry } from './guard-file.ts';
 import { costsOnlyRestart, requireTermContinues, type Standing } from './holder-change.ts';
 import { buildGuardJob, uploadFile, runJob } from './installer.ts';
 import { hasOwnRole, getNodeRole } from './node-role.ts';
-import { requireGuardIsSpare } from './spare-guard.ts';
+import { requireGuardIsSpare } from '../spare-guard.ts';
 import { setupFailed, pollUntil, runStep } from './step.ts';
 
 /** Installs one node's guard and settings, and waits until that guard is back. */
