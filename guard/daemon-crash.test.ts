@@ -140,14 +140,18 @@ test.each([
 });
 
 test.each<[string, (daemon: Daemon) => unknown, string]>([
-  ['an operator has stopped it', ({ units }) => units.stop(unit), wording('x.service', 'inactive')],
+  [
+    'an operator has stopped it',
+    ({ units }) => units.stop(unit),
+    wording('systemctl start x.service'),
+  ],
   [
     'a fence has masked it',
     (daemon) => {
       daemon.units.mask();
       daemon.crash();
     },
-    wording('x.service', 'failed'),
+    wording('systemctl unmask x.service'),
   ],
   [
     'the state check fails',

@@ -1,6 +1,6 @@
 import type { Distress } from '../core/guard/distress.ts';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
-import { stoppedByOperator } from '../chains/shared/node/client-unit.ts';
+import { stoppedByOperator } from '../chains/shared/node/unit-monitor.ts';
 import type { Driver, SigningClient } from '../chains/interface/node/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import {

@@ -273,6 +273,14 @@ const parseCommand = (value: string): string[] | null => {
   return path === undefined ? null : [path, ...splitWords(args)];
 };
 
+/** systemd reports none for a masked unit. */
+const noCommand = 'has no command that systemd reports';
+
+const chooseFix = (reason: string, usesRuntime: boolean): string => {
+  if (reason === noCommand) return 'unmask the unit, or put its file back';
+  return usesRuntime ? declareContainer : declareEither;
+};
+
 const scanUnit = async (output: string, readHead: ReadHead): Promise<CommandScan> => {
   const starts = readValues(output, 'ExecStart');
   const scan = new CommandScan({
@@ -280,7 +288,7 @@ const scanUnit = async (output: string, readHead: ReadHead): Promise<CommandScan
     path: /^Environment=(?:.* )?PATH=(\S+)/m.exec(output)?.[1] ?? defaultPath,
     mainProgram: parseCommand(starts.at(-1) ?? '')?.[0] ?? '',
   });
-  if (starts.length === 0) scan.opaque = 'has no command that systemd reports';
+  if (starts.length === 0) scan.opaque = noCommand;
   for (const property of commandProperties) {
     let role: CommandRole = property.startsWith('ExecStop') ? 'stop' : 'helper';
     if (property === 'ExecStart' && starts.length === 1) role = 'main';
@@ -333,7 +341,7 @@ export const resolveWorkload = async (
   const unknown = (reason: string, usesRuntime: boolean): Workload => ({
     kind: 'unknown',
     reason,
-    fix: usesRuntime ? declareContainer : declareEither,
+    fix: chooseFix(reason, usesRuntime),
     usesRuntime,
   });
   if (typeof declared === 'object') {

@@ -44,7 +44,10 @@ export const toDistress = (error: unknown): Distress =>
 export const pickDistress = (own: Distress | null, health: Distress | null): Distress | null => {
   const traits = health ? listDistressTraits(health.code) : [];
   const mayBeInOrder = traits.includes('faultless') || traits.includes('waiting');
-  return traits.includes('risksTwoSigners') && !mayBeInOrder ? health : (own ?? health);
+  // A wait for the client to catch up never ends once somebody has stopped it.
+  const waitsInVain = own?.code === 'TowerMissing' && health?.kind === 'interrupted';
+  const comesFirst = waitsInVain || (traits.includes('risksTwoSigners') && !mayBeInOrder);
+  return comesFirst ? health : (own ?? health);
 };
 
 /** An endpoint as messages name it: without the credentials that its URL may hold. */

@@ -43,7 +43,7 @@ export interface CometbftOptions extends Pick<
   /** Restarts the node if it is running. Without this option, it is never restarted. */
   readonly restart?: () => Promise<unknown>;
   /** Without it, the guard never concludes that its node is dead. */
-  readonly monitor?: Pick<UnitMonitor, 'isDead'>;
+  readonly monitor?: Pick<UnitMonitor, 'isDead' | 'explain'>;
   /**
    * Persists the term. Without it, the last vote is not handed over after a restart of the guard.
    */
@@ -170,8 +170,10 @@ export class CometbftDriver implements Driver {
     const connected = !this.isDisconnected;
     const health = await this.#node.check(connected, signal);
     const isUnreachable = isHolder && !connected && health.height === null;
-    if (await this.#options.monitor?.isDead(isUnreachable)) {
-      return { ...health, distress: unitDead };
+    const { monitor } = this.#options;
+    if (await monitor?.isDead(isUnreachable)) return { ...health, distress: unitDead };
+    if (monitor && health.height === null && health.distress?.code === 'ValidatorDown') {
+      return { ...health, distress: await monitor.explain(health.distress) };
     }
     if (!health.synced || health.height === null) return health;
     const unapplied = await this.#unappliedBlock.check(health.height, signal);

@@ -583,7 +583,7 @@ describe('health', () => {
     expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(wording());
     await client.unit.stop();
     expect(formatDistress((await driver.health(true, signal)).distress)).toEqual(
-      wording('ValidatorDown', 'client.service', 'inactive'),
+      wording('ValidatorDown', 'systemctl start client.service'),
     );
   });
 });

@@ -223,7 +223,7 @@ test('a standby reports a validator client that is down', async () => {
   await validatorClient.units.stop('client.service');
   await waitFor(async () => {
     expect((await driver.health(false, never)).distress?.message).toEqual(
-      wording('client.service', 'inactive'),
+      wording('systemctl start client.service'),
     );
   });
 });

@@ -1,7 +1,7 @@
 import { starting, validatorDown, type Distress } from '../../../core/guard/distress.ts';
 import { isDown } from '../../../core/guard/next-action.ts';
 import { ensureStopped, type NodeDeps } from './node.ts';
-import { getUnitPhase, UnitMonitor } from './unit-monitor.ts';
+import { getUnitPhase, masked, stoppedByOperator, UnitMonitor } from './unit-monitor.ts';
 
 export interface UnitObservation {
   readonly phase: 'stopped' | 'failed' | 'starting' | 'unknown';
@@ -11,17 +11,6 @@ export interface UnitObservation {
 }
 
 type ClientUnitOptions = Pick<NodeDeps, 'unit' | 'units' | 'clock' | 'stopMs'>;
-
-export const stoppedByOperator = (unit: string): Distress => ({
-  code: 'ValidatorDown',
-  kind: 'interrupted',
-  message: `${unit} was stopped. Next: systemctl start ${unit}`,
-});
-
-const masked = (unit: string): Distress => ({
-  ...stoppedByOperator(unit),
-  message: `${unit} is masked, as after a fence, which also renames a unit file in /etc/systemd/system to ${unit}.fenced. Next: sudo systemctl unmask ${unit}, and rename that file back`,
-});
 
 /** Starts and stops a client that runs on standbys too, and explains why it does not respond. */
 export class ClientUnit {

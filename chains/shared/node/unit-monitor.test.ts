@@ -115,7 +115,7 @@ test.each([
   ['LoadState=masked\nActiveState=inactive', false, wording('a.service')],
   ['LoadState=not-found\nActiveState=inactive', false, wording('a.service')],
   ['LoadState=loaded\nActiveState=inactive', false, undefined],
-  ['LoadState=loaded\nActiveState=inactive', true, wording('a.service', 'inactive')],
+  ['LoadState=loaded\nActiveState=inactive', true, wording('systemctl start a.service')],
   ['LoadState=loaded\nActiveState=active', true, undefined],
   ['', true, undefined],
 ])('findStandbyDistress: %j, must run: %s', async (properties, mustRun, message) => {

@@ -104,6 +104,23 @@ const classifyEnd = (properties: ReadonlyMap<string, string>, endedByItself: boo
   return result === 'success' || (result === 'exit-code' && isOrderly) ? 'exited' : 'crashed';
 };
 
+export const stoppedByOperator = (unit: string): Distress => ({
+  code: 'ValidatorDown',
+  kind: 'interrupted',
+  message: `${unit} was stopped. Next: systemctl start ${unit}`,
+});
+
+export const masked = (unit: string): Distress => ({
+  ...stoppedByOperator(unit),
+  message: `${unit} is masked, as after a fence, which also renames a unit file in /etc/systemd/system to ${unit}.fenced. Next: sudo systemctl unmask ${unit}, and rename that file back`,
+});
+
+/** What to tell the operator of a unit that stays down until somebody starts it, or null. */
+const describeStop = (unit: string, { runState, hasJob, loadState }: UnitStatus): string | null =>
+  runState === 'stopped' && !hasJob
+    ? (loadState === 'masked' ? masked : stoppedByOperator)(unit).message
+    : null;
+
 export const getUnitPhase = ({ state, hasCrashed, isStarting }: UnitStatus): UnitCheck['phase'] => {
   if (isStarting) return 'starting';
   if (state === 'inactive' || state === 'failed') return hasCrashed ? 'failed' : 'stopped';
@@ -204,14 +221,26 @@ export class UnitMonitor {
     const status = await this.read();
     let distress: Distress | null = null;
     if (status.loadState === 'masked' || status.loadState === 'not-found') {
-      const message = `${this.#unit} is ${status.loadState}, so it cannot be started.`;
+      const message =
+        status.loadState === 'masked'
+          ? masked(this.#unit).message
+          : `${this.#unit} is not-found, so it cannot be started.`;
       distress = { code: 'UnitUnavailable', message };
     } else if (mustRun && status.state !== 'unknown') distress = this.#evaluate(status);
     this.#standby = { atMs, distress };
     return distress;
   }
 
-  #evaluate({ state, restarts, isStarting }: UnitStatus): Distress | null {
+  /** Names the repair if the client does not respond because its unit was stopped. */
+  async explain(distress: Distress): Promise<Distress> {
+    return {
+      ...distress,
+      message: describeStop(this.#unit, await this.read()) ?? distress.message,
+    };
+  }
+
+  #evaluate(status: UnitStatus): Distress | null {
+    const { state, restarts, isStarting } = status;
     const nowMs = this.#clock.monotonicMs();
     const recent = this.#samples.filter(({ atMs }) => elapsedMs(atMs, nowMs) <= windowMs);
     this.#samples = [...recent, { atMs: nowMs, restarts }];
@@ -219,7 +248,8 @@ export class UnitMonitor {
     const code = 'ValidatorDown';
     if (state !== 'active' && !isStarting) {
       const kind = state === 'inactive' || state === 'deactivating' ? 'interrupted' : 'other';
-      return { code, kind, message: `${this.#unit} is ${state}.` };
+      const message = describeStop(this.#unit, status) ?? `${this.#unit} is ${state}.`;
+      return { code, kind, message };
     }
     const isCrashLooping = recent.some((sample) => restarts - sample.restarts >= minCrashes);
     if (isCrashLooping) {

@@ -86,7 +86,7 @@ describe('activation', () => {
     expect(readdirSync(keyDir())).toEqual([]);
     expect(await driver.watermark()).toEqual({ kind: 'slot', slot: 41 });
     expect(await driver.health(true, never)).toMatchObject({
-      distress: { code: 'ValidatorDown', message: wording('v.service', 'inactive') },
+      distress: { code: 'ValidatorDown', message: wording('systemctl start v.service') },
     });
   });
   test('the stale watermark record is removed while the daemon signs, and rewritten after the stop', async () => {

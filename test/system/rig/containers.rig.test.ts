@@ -272,7 +272,7 @@ test("an Ethereum signer finds the user of its client's container", async () => 
   });
   await installer(name, `--config /root/${name}.json --home /signed`);
   const distress = async () => (await readReport(name))?.distress;
-  await expect.poll(distress, waiting).toMatch(/^ValidatorDown: .* is inactive/);
+  await expect.poll(distress, waiting).toMatch(/^ValidatorDown: .* was stopped/);
   await start(name, scenario);
   await expect.poll(distress, waiting).toMatch(/the beacon node does not respond/);
   const url = `http://127.0.0.1:7450/api/v1/eth2/sign/${publicKeys[0]}`;
