@@ -1461,7 +1461,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#*, watch#*#home ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: ReadImportedVote
                 Effect: Allow

@@ -1,10 +1,10 @@
 import { parseDistressCode, hasDistressTrait } from '../compat/legacy-text.ts';
 import { getEndReason } from '../failover/attempts.ts';
-import { endWithPeriod } from '../format.ts';
+import { endWithPeriod, formatDuration } from '../format.ts';
 import { getRestartCommand, getUnmaskCommand } from '../guard/installed-facts.ts';
 import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import { endClaim } from '../safety/lease.ts';
-import type { NodeReport } from '../safety/report.ts';
+import { hasGivenUp, type NodeReport } from '../safety/report.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { checkCouldMove } from './could-move.ts';
 import type { DisplayHealth } from './health.ts';
@@ -84,10 +84,28 @@ export const findUnproven = (
   return { ...obstacle, lastResort };
 };
 
-const adviseStartingGuard = (validator: string, { name }: NodeView): Advice => ({
-  text: `The guard of ${name} is silent, and no other node can take over. Start the machine if it is down. A fence may have masked the guard. On ${name}:`,
-  command: getUnmaskCommand(validator),
-});
+/** The words before a restart of a silent guard that has restarted already. Null for any other. */
+export const describeTakeoverWait = (
+  { reports }: ValidatorSnapshot,
+  { id, name }: NodeView,
+): string | null => {
+  const waitMs = getTakeoverWait(reports[id])?.remainingMs;
+  if (!waitMs) return null;
+  return `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Start the machine if it is down. Otherwise, only if the guard stays silent, on ${name}:`;
+};
+
+/** @param reason why no other node can take over. */
+export const adviseStartingGuard = (
+  snapshot: ValidatorSnapshot,
+  node: NodeView,
+  reason?: string,
+): Advice => {
+  const why = reason === undefined ? '' : ` ${endWithPeriod(reason)}`;
+  const text =
+    describeTakeoverWait(snapshot, node) ??
+    `The guard of ${node.name} is silent, and no other node can take over.${why} Start the machine if it is down. A fence may have masked the guard. On ${node.name}:`;
+  return { text, command: getUnmaskCommand(snapshot.validator) };
+};
 
 const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): Obstacle | null => {
   const { validator, config, lease, reports, readErrors } = snapshot;
@@ -110,12 +128,12 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
     const text = `${lease.claim} left term ${lease.term} in ${lease.phase}, which keeps every gate closed.`;
     if (nodes.some(({ guard }) => guard !== 'silent')) return { text };
     // With no standby left, the move can end only on the holder.
-    return unproven ?? { text, lastResort: adviseStartingGuard(validator, holder) };
+    return unproven ?? { text, lastResort: adviseStartingGuard(snapshot, holder) };
   }
-  if ((reports[holder.id]?.relinquished?.term ?? 0) >= lease.term) {
+  if (hasGivenUp(reports[holder.id], lease)) {
     const text = `The guard of ${holder.name} has given up term ${lease.term}, and never signs in it again.`;
     if (holder.guard !== 'silent') return { text };
-    return { text, lastResort: adviseStartingGuard(validator, holder) };
+    return { text, lastResort: adviseStartingGuard(snapshot, holder) };
   }
   return unproven ?? findRefusal(snapshot, holder);
 };

@@ -1,12 +1,7 @@
 import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
 import { isHolderSuperseded, isStandbySigning } from '../failover/readiness/distinct-keys.ts';
-import { endWithPeriod, formatDuration } from '../format.ts';
-import {
-  getLogCommand,
-  getRestartCommand,
-  getStartCommand,
-  getUnmaskCommand,
-} from '../guard/installed-facts.ts';
+import { endWithPeriod } from '../format.ts';
+import { getLogCommand, getRestartCommand, getStartCommand } from '../guard/installed-facts.ts';
 import { maySignOnPromises } from '../guard/peer-reliance.ts';
 import {
   describeDifferentSettings,
@@ -17,7 +12,7 @@ import { getTakeoverWait } from '../guard/takeover-wait.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Evaluation } from './evaluation.ts';
 import type { Advice } from './kinds.ts';
-import { findUnproven } from './lockout.ts';
+import { adviseStartingGuard, describeTakeoverWait, findUnproven } from './lockout.ts';
 import type { NodeView } from './nodes.ts';
 import type { Finding } from './problem.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -61,18 +56,19 @@ const adviseAgainstRestart = (
   return { text, command: getStartCommand(validator) };
 };
 
+const adviseIfUnproven = (snapshot: ValidatorSnapshot, node: NodeView): Advice | null => {
+  const { text, lastResort } = findUnproven(snapshot, node) ?? {};
+  return lastResort ? { ...lastResort, text: `${String(text)} ${lastResort.text}` } : null;
+};
+
 const adviseOnSilence = (snapshot: ValidatorSnapshot, node: NodeView): Advice => {
-  const unproven = findUnproven(snapshot, node);
-  if (unproven?.lastResort) {
-    const { text, command } = unproven.lastResort;
-    return { text: `${unproven.text} ${text}`, command };
-  }
-  const { name, id } = node;
-  const waitMs = getTakeoverWait(snapshot.reports[id])?.remainingMs;
-  const text = waitMs
-    ? `The guard of ${name} has restarted, and waits ${formatDuration(waitMs)} more for the previous one. Another restart begins that wait again. Start the machine if it is down. Otherwise, only if the guard stays silent, on ${name}:`
-    : `The guard of ${name} is silent. Start the machine if it is down. Otherwise check its route to AWS, and run on ${name}:`;
-  return { text, command: getRestartCommand(snapshot.validator) };
+  const { name } = node;
+  const text =
+    describeTakeoverWait(snapshot, node) ??
+    `The guard of ${name} is silent. Start the machine if it is down. Otherwise check its route to AWS, and run on ${name}:`;
+  return (
+    adviseIfUnproven(snapshot, node) ?? { text, command: getRestartCommand(snapshot.validator) }
+  );
 };
 
 /** What keeps a standby out of every move is the obstacle StandbyNotReady. */
@@ -125,16 +121,19 @@ const checkNode = (
 ): NodeFinding | null => {
   const { health, couldMove } = evaluation;
   const { lease } = snapshot;
-  const { name, holder, guard, current } = node;
+  const { holder, guard, current } = node;
   // A machine that is drained or was fenced is expected to be down.
   if (!holder && (node.drain !== null || node.quarantined)) return null;
-  if (holder && snapshot.running.length > 0) return null;
+  if (holder && snapshot.running.length > 0) {
+    // Verify may wait for a long time, and no fence ends the wait of the new holder's guard.
+    const advice = lease?.phase === 'RELEASED' ? adviseIfUnproven(snapshot, node) : null;
+    return advice && { code: 'GuardSilent', ...advice };
+  }
   const warning = adviseAgainstRestart(snapshot, evaluation, node);
   if (holder && (health === 'failing' || lease?.phase !== 'HELD')) {
     if (guard !== 'silent' || couldMove.answer !== 'no') return null;
     if (warning) return { code: 'GuardSilent', ...warning };
-    const text = `The guard of ${name} is silent, and no other node can take over. ${endWithPeriod(couldMove.reason)} Start the machine if it is down. A fence may have masked the guard. On ${name}:`;
-    return { code: 'GuardSilent', text, command: getUnmaskCommand(snapshot.validator) };
+    return { code: 'GuardSilent', ...adviseStartingGuard(snapshot, node, couldMove.reason) };
   }
   if (warning) return { code: 'GuardSilent', ...warning };
   if (guard === 'silent' || guard === 'never reported') {

@@ -3,6 +3,8 @@ import { getNodeName } from '../config/node-names.ts';
 import { findAwaitedProof } from '../failover/readiness/observations.ts';
 import { explainNotReady, moveKinds } from '../failover/readiness/standby.ts';
 import { endWithPeriod } from '../format.ts';
+import type { RejoinProgress } from '../failover/fencing/quarantine.ts';
+import { getStartCommand } from '../guard/installed-facts.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import { toValidatorState } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
@@ -30,6 +32,22 @@ const explainUnfit = (snapshot: ValidatorSnapshot, node: NodeId): string | null 
   return explainNotReady(state, node, moveKinds.none);
 };
 
+/** Baton does not power a machine on. Until Rejoin has run, a fence may keep the guard masked. */
+const adviseOnSilence = (
+  snapshot: ValidatorSnapshot,
+  node: NodeId,
+  { isStarted }: RejoinProgress,
+): Pick<RejoinOutlook, 'text' | 'command'> | null => {
+  const { config, validator } = snapshot;
+  if (!config || !toValidatorState(snapshot, config).silent.includes(node)) return null;
+  const text = 'It rejoins by itself once it works. Start the machine if it is down.';
+  if (!isStarted) return { text, command: null };
+  return {
+    text: `${text} If its guard has stopped, on ${getNodeName(snapshot, node)}:`,
+    command: getStartCommand(validator),
+  };
+};
+
 export const describeQuarantine = (snapshot: ValidatorSnapshot, node: NodeId): RejoinOutlook => {
   const { validator, pause, frozen } = snapshot;
   const name = getNodeName(snapshot, node);
@@ -40,6 +58,9 @@ export const describeQuarantine = (snapshot: ValidatorSnapshot, node: NodeId): R
   // A node that works, but on which the rejoin document cannot run, would stay there for good.
   const isStuck = progress?.hasFailedStart === true && explainUnfit(snapshot, node) === null;
   if (isExpected && !isStuck) {
+    const advice =
+      progress.obstacle === undefined ? null : adviseOnSilence(snapshot, node, progress);
+    if (advice) return { ...advice, text: `${text} ${advice.text}`, isExpected };
     // Its guard may have stopped it, as one that could sign with a key of its own.
     const isDown = reportsDistress(snapshot.reports[node], 'ValidatorDown');
     const remedy = isDown ? ' If its unit is stopped, start the client.' : '';

@@ -114,3 +114,7 @@ export const getHandover = (
     ? relinquished.handover.bytes
     : undefined;
 };
+
+/** Whether the guard has given up this term. It never signs in it again. */
+export const hasGivenUp = (report: NodeReport | undefined, { term }: { term: number }): boolean =>
+  (report?.relinquished?.term ?? 0) >= term;

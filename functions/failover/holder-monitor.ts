@@ -6,8 +6,10 @@ import { isContinued } from '../../core/failover/continuation.ts';
 import { hasSameHeartbeat } from '../../core/failover/fencing/fence-progress.ts';
 import { reportsFailedTerm } from '../../core/watch/new-holder.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import type { NodeReport } from '../../core/safety/report.ts';
+import { hasGivenUp, type NodeReport } from '../../core/safety/report.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
+import { readVerdict } from '../queries/reading.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /** Three of the guard's reports, and more than a restart of the guard or of a quick client takes. */
@@ -19,6 +21,7 @@ export class HolderMonitor {
   readonly #config: ValidatorConfig;
   readonly #lease: Lease;
   #first: { readonly report: NodeReport; readonly atMs: MonotonicMs } | undefined;
+  #verdict: VerdictState | undefined;
   /** Every read so far has shown a silent or failed holder, so the pass should go on. */
   isSuspect = true;
   /** The term has started the holder's client, which is not ready yet. */
@@ -28,6 +31,15 @@ export class HolderMonitor {
     this.#deps = deps;
     this.#config = config;
     this.#lease = lease;
+  }
+
+  /** A holder that was reinstated without a proof may be signing without the table. */
+  async #doesSilenceCount(signal: AbortSignal): Promise<boolean> {
+    if (this.#lease.evidence !== undefined) return true;
+    this.#verdict ??= await readVerdict(this.#deps, this.#lease.validator, signal).catch(
+      logAndReturn("Reading Watch's verdict", 'unobservable' as const),
+    );
+    return this.#verdict === 'failing';
   }
 
   /** @returns how the holder has failed, once that has lasted. An unreadable report shows nothing. */
@@ -50,14 +62,15 @@ export class HolderMonitor {
     const startsWithTerm =
       getChainFacts(this.#config).startsWithTerm || isContinued(this.#lease) || isRestarting;
     const hasFailed = reportsFailedTerm(report, this.#lease, { startsWithTerm });
-    // A holder that was reinstated without a proof may be signing without the table.
     const isSilent =
-      this.#lease.evidence !== undefined && hasSameHeartbeat(report, this.#first.report);
-    this.isSuspect = hasFailed || isSilent;
+      hasSameHeartbeat(report, this.#first.report) && (await this.#doesSilenceCount(signal));
+    const isOver = hasGivenUp(report, this.#lease);
+    this.isSuspect = hasFailed || isSilent || isOver;
     this.isStarting = !this.isSuspect && reportsDistress(report, 'Starting');
     const hasLasted = elapsedMs(this.#first.atMs, clock.monotonicMs()) >= confirmMs;
     if (!this.isSuspect || !hasLasted) return undefined;
+    if (hasFailed) return `its guard reports: ${report.distress}`;
     // The state Reassess recognizes the second text.
-    return hasFailed ? `its guard reports: ${report.distress}` : 'its guard is silent';
+    return isOver ? 'its guard has given up the term' : 'its guard is silent';
   }
 }

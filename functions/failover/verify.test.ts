@@ -107,3 +107,13 @@ test.each([
     expect(await world.clock.run(result)).toMatchObject({ state, baseline: 100 });
   },
 );
+
+test('a new holder that has given up its term has failed, although its guard reports no fault', async () => {
+  const world = new FakeWorld();
+  const term = t(2);
+  world.lease = makeLease({ term, phase: 'RELEASED', holder: birch, claim: run('one') });
+  const relinquished = { term, watermark: null };
+  world.reports.set(birch, makeReport({ node: birch, armedTerm: term, relinquished }));
+  const result = await world.clock.run(verify(input, world.deps(), never, () => 30_000));
+  expect(result).toHaveProperty('failure');
+});

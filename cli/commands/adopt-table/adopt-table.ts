@@ -5,6 +5,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { reportsDistress, findVoidNodes } from '../../../core/compat/legacy-text.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { hasGivenUp } from '../../../core/safety/report.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { isAdmitted, needsAdoption } from '../../../core/safety/member-table.ts';
 import {
@@ -23,6 +24,7 @@ import { checkAdmission, requireSilentKeys } from '../../operations/admission/ad
 import type { AdmissionRequest } from '../../../core/admission/plan.ts';
 import { formatNext } from '../../../core/format.ts';
 import { getUnmaskCommand } from '../../../core/guard/installed-facts.ts';
+import { getTakeoverWait } from '../../../core/guard/takeover-wait.ts';
 import { requireNoKeyOnNodes } from '../../operations/admission/handed-over.ts';
 import { explainsSignatures } from '../../operations/admission/own-signer.ts';
 import { adviseUnconfirmed, type ChainNotSeenOption } from '../../operations/admission/silence.ts';
@@ -254,19 +256,27 @@ interface AdoptionStatus {
 const findMissing = (nodes: AdoptionStatus['nodes']): string | undefined =>
   nodes.find(({ place, without }) => place !== 'here' && !without)?.name;
 
+/** Such a guard has started with this table. A restart would begin its wait again. */
+const isWaiting = ({ config, reports }: ValidatorInTable, name: string): boolean =>
+  config.nodes.some((node) => node.name === name && getTakeoverWait(reports[node.id]) !== null);
+
 /**
  * The holder got its term before the backup, and relinquishes it when its guard starts with this
  * table. It then needs a new term.
  */
 const findNextCommand = (
-  { config, lease, reports, voidMembers, unlisted }: ValidatorInTable,
+  entry: ValidatorInTable,
   nodes: AdoptionStatus['nodes'],
   file: string,
 ): string | null => {
+  const { config, lease, reports, voidMembers, unlisted } = entry;
   if (unlisted) {
     return `add the member ${unlisted.id} to the nodes in ${file}, then: baton apply ${file} && baton adopt-table ${file}`;
   }
   const missing = findMissing(nodes);
+  if (missing !== undefined && isWaiting(entry, missing)) {
+    return `the guard of ${missing} waits for the previous one, and a restart begins that wait again. To see what ends that wait: baton status ${config.id}`;
+  }
   if (missing !== undefined) {
     const command = config.custody === 'gate' ? `adopt-table ${file}` : `status ${config.id}`;
     return `start the guard of ${missing} with this table, then: baton ${command}`;
@@ -277,8 +287,7 @@ const findNextCommand = (
   if (toAdd.length > 0) {
     return toAdd.map(({ name }) => `baton gate add ${config.id} ${name}`).join(' && ');
   }
-  const gaveUp =
-    lease !== undefined && (reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
+  const gaveUp = lease !== undefined && hasGivenUp(reports[lease.holder], lease);
   const holder = config.nodes.find(({ id }) => id === lease?.holder);
   return gaveUp && holder
     ? `baton failover ${config.id} --to ${holder.name} --reason "the table was restored"`
@@ -303,10 +312,15 @@ const buildStatus = (
 };
 
 /** A fence from after the backup may have masked both units, and this table does not know of it. */
-const adviseMissing = ({ validator, nodes }: AdoptionStatus, file: string): string[] => {
+const adviseMissing = (
+  entry: ValidatorInTable,
+  { validator, nodes }: AdoptionStatus,
+  file: string,
+): string[] => {
   const name = findMissing(nodes);
   if (name === undefined) return [];
   return [
+    ...(isWaiting(entry, name) ? ['    only if the guard stays silent:'] : []),
     `    on ${name}: ${getUnmaskCommand(validator)}`,
     `    on ${name}: if the client's unit is masked too, restore it as after a quarantine (docs/runbooks/StandbyNotReady.md)`,
     `    only if it can never start again: baton adopt-table ${file} --without ${name}`,
@@ -407,7 +421,7 @@ export const adoptTable = async (
     tableLine,
     ...entries.flatMap((entry, index) => {
       const status = statuses[index] as AdoptionStatus;
-      return [...formatStatus(entry, status), ...adviseMissing(status, file)];
+      return [...formatStatus(entry, status), ...adviseMissing(entry, status, file)];
     }),
     ...others,
   ];

@@ -70,7 +70,9 @@ const withSilenceAdvice = (
   // The validator's own problem has the advice for this holder.
   if (node.holder && status.problems.some(({ code }) => code === 'KeptDown')) return finding;
   const guard = node.guard === 'never reported' ? node.guard : 'silent';
-  const [silence] = listNodeFindings(snapshot, status, [{ ...node, guard, current: null }]);
+  const [silence] = node.quarantined
+    ? status.problems.filter((one) => one.code === 'StandbyNotReady' && one.node === node.name)
+    : listNodeFindings(snapshot, status, [{ ...node, guard, current: null }]);
   if (!silence) return finding;
   const next = getNextStep(snapshot.validator, toProblem(silence, snapshot.atMs));
   return { ...finding, sentence: silence.text, next };

@@ -1,6 +1,7 @@
 import { hashJson } from '../../canonical.ts';
 import { nodeName } from '../../config/config.ts';
 import type { NodeId } from '../../safety/ids.ts';
+import { hasGivenUp } from '../../safety/report.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { isAlreadyApproved } from '../../safety/resumption.ts';
 import { computeNextTerm } from '../../safety/table-identity.ts';
@@ -109,8 +110,9 @@ const describePlan = (
   if (resumes?.keepsTerm === true) {
     return `Plan: ${resumes.claim} ended before it released the key of ${validator}. ${label(holder)} has stopped, so let ${label(candidate)} sign in term ${(lease as Lease).term}.${reason}`;
   }
-  const hasGivenUp = (reports[holder]?.relinquished?.term ?? 0) >= (lease as Lease).term;
-  const newTerm = hasGivenUp ? ', which has given up its term, a new one' : ' the key again';
+  const newTerm = hasGivenUp(reports[holder], lease as Lease)
+    ? ', which has given up its term, a new one'
+    : ' the key again';
   const action =
     candidate === holder
       ? `give ${label(holder)}${newTerm}`

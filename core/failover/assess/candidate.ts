@@ -6,6 +6,7 @@ import { getLossProof } from '../readiness/machine-loss.ts';
 import { findObservedFault } from '../readiness/observations.ts';
 import { findReleaseObstacle } from '../readiness/own-key.ts';
 import { findWayBack } from '../../safety/approved-term.ts';
+import { hasGivenUp } from '../../safety/report.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { isAlreadyApproved, isMidMove } from '../../safety/resumption.ts';
@@ -146,7 +147,7 @@ const chooseAvailable = (input: AssessInput, lease: Lease): Choice => {
     mayGoBack ||
     isHolderUnproven ||
     isTermRequested(input, lease) ||
-    (input.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
+    hasGivenUp(input.reports[lease.holder], lease);
   if (to === lease.holder && !holderNeedsNewTerm) {
     return noCandidate(
       'candidate',

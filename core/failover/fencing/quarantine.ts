@@ -137,6 +137,8 @@ export interface RejoinProgress {
   readonly needsOperator: boolean;
   /** Rejoin has tried to start its units, and could not. */
   readonly hasFailedStart: boolean;
+  /** Rejoin has started its units, and does not start them again. */
+  readonly isStarted: boolean;
 }
 
 export const getRejoinProgress = (
@@ -149,5 +151,6 @@ export const getRejoinProgress = (
     obstacle: attempt?.obstacle,
     needsOperator: explainNeedsOperator(record, getCurrentFault(notes, report), false) !== null,
     hasFailedStart: attempt?.isStarted === false,
+    isStarted: attempt?.isStarted === true,
   };
 };

@@ -151,7 +151,10 @@ export const failoverSteps = {
     description: "Looks for the holder's signatures on the chain, from outside.",
     timeoutSeconds: 30,
     memoryMb: 256,
-    statements: [readItems(['lease#*', 'node#*', 'config#*', 'signed#*']), readImportedVote],
+    statements: [
+      readItems(['lease#*', 'node#*', 'config#*', 'signed#*', 'watch#*#home']),
+      readImportedVote,
+    ],
   }),
   WarmVerify: keepWarm('Verify'),
 

@@ -107,7 +107,7 @@ test('names the next command at each step from an empty stack to a drilled valid
   await reportBesideOwnKey();
   expect(await applyAttested(path), text).toBe(0);
   set({ onSleep: async () => undefined });
-  await expectStage(7, 'protect', 'check-failed', 'systemctl restart baton-guard');
+  await expectStage(7, 'protect', 'check-failed', 'systemctl start baton-guard');
   set({
     onSleep: async () => {
       sequence += 1;
