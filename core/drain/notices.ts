@@ -94,6 +94,7 @@ const describeEnd = (drain: Drain, { state, message, next }: DrainEnd): Content 
       ...(isInterrupted ? [`No further move starts, and those under way finish.${warning}`] : []),
       `${state === 'safe' ? 'After the maintenance' : 'Next'}: ${next}`,
       ...(state === 'blocked' && next !== retry ? [`Then, before you reboot: ${retry}`] : []),
+      ...(state === 'stopped' && next !== retry ? [`Then, for the moves left: ${retry}`] : []),
     ],
   };
 };

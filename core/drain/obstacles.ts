@@ -1,4 +1,4 @@
-import { reportsDistress } from '../compat/legacy-text.ts';
+import { reportsDistress, reportsNodeFault } from '../compat/legacy-text.ts';
 import { nodeName } from '../config/config.ts';
 import {
   blockedMoveCodes,
@@ -6,7 +6,7 @@ import {
   type MovePlan,
   type MoveSubject,
 } from '../failover/assess/plan-moves.ts';
-import { hasDistinctKeys } from '../failover/readiness/distinct-keys.ts';
+import { hasDistinctKeys, isChosen } from '../failover/readiness/distinct-keys.ts';
 import { describeReliance, maySignOnPromises } from '../guard/peer-reliance.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import { endClaim, isEnded } from '../safety/lease.ts';
@@ -91,7 +91,9 @@ export const listReadyPeers = (
   config.nodes
     .map(({ id }) => id)
     .filter((id) => !isOn(drain, id) && excluded[id] === undefined && !silent.includes(id))
-    .filter((id) => reports[id]?.signing === true && reports[id].synced);
+    .filter(
+      (id) => reports[id]?.signing === true && reports[id].synced && !reportsNodeFault(reports[id]),
+    );
 
 const checkMember = (tenant: Tenant, scope: Scope): ObstacleCause | null => {
   if (listReadyPeers(tenant, scope).length > 0) return null;
@@ -146,13 +148,13 @@ const checkActiveStandby = (
   { config, reports = {} }: Tenant,
   { drain }: Scope,
 ): ObstacleCause | null => {
-  const signer = config.nodes.find(
-    ({ id }) => isOn(drain, id) && reportsDistress(reports[id], 'KeysActive'),
-  );
+  const signer = config.nodes.find(({ id }) => isOn(drain, id) && isChosen(reports[id]));
   if (!signer) return null;
   return {
     code: 'StillHolds',
-    message: `${config.id} signs on the standby ${signer.name}, which has the active session keys.`,
+    message: reportsDistress(reports[signer.id], 'KeysActive')
+      ? `${config.id} signs on the standby ${signer.name}, which has the active session keys.`
+      : `${config.id} is about to sign on the standby ${signer.name}, whose session keys the stash has set.`,
     next: `baton status ${config.id}`,
   };
 };

@@ -169,7 +169,7 @@ describe('the waves', () => {
 describe('a list stops', () => {
   test('at the first failure, even while others of its wave are under way', () => {
     expect(decide(12, ['moved', 'fencing', 'denied'])).toEqual(
-      ended('stopped', drainAgain, 'hub-3', 'Denied'),
+      ended('stopped', 'baton status', 'hub-3', 'Denied'),
     );
     expect(decide(2, ['reinstated'])).toHaveProperty('state', 'stopped');
     expect(decide(2, ['notSigning'])).toHaveProperty('state', 'stopped');

@@ -117,7 +117,8 @@ const findFailure = ({ batch, drain }: ObservedDrain, { moves }: DrainProgress):
   if (failed) {
     const reason = endWithPeriod(failed.message ?? 'no reason was recorded');
     const message = `The move of ${failed.validator} did not succeed: ${reason}`;
-    return { message, next, failed: failed.validator };
+    // A retry might meet the same obstacle, and only after another approval.
+    return { message, next: failed.next ?? next, failed: failed.validator };
   }
   const [lead] = moves;
   if (lead?.state !== 'skipped' || batch.policies.length === 0) return null;

@@ -57,10 +57,11 @@ export const checkCandidateKeys = async (
   signal: AbortSignal,
 ): Promise<string | null> => {
   if (!hasDistinctKeys(config)) return null;
-  const report = await deps.records.readReport(config.id, node, signal);
+  const nodes = config.nodes.map(({ id }) => id);
+  const { [node]: report, ...others } = await readReports(deps, config.id, nodes, signal);
   if (!report) return 'its guard has never reported';
   return checksSessionKeys(report.build)
-    ? explainInactiveKeys(report)
+    ? explainInactiveKeys(report, Object.values(others))
     : checkOlderGuard(deps, { config, report }, signal);
 };
 

@@ -29,18 +29,27 @@ export const isHolderSuperseded = (
   holder: NodeId,
 ): boolean => reportsDistress(reports[holder], 'SessionKeysMissing') && isStandbySigning(reports);
 
-const inactiveKeys =
-  'its session keys are not active. Run author_rotateKeysWithOwner on it, and sign setKeys with the result. It can take over in the session after next';
+const rotateKeys =
+  'Run author_rotateKeysWithOwner on it, and sign setKeys with the result. It can take over in the session after next';
+
+/** Of a standby. The stash has set its keys, so it signs, or is about to. */
+export const isChosen = (report: NodeReport | undefined): boolean =>
+  reportsDistress(report, 'KeysActive') || reportsDistress(report, 'KeysPending');
 
 /**
  * Why a standby would not sign as the holder, or null. An older guard does not report that, so the
  * last check asks the chain instead.
  */
-export const explainInactiveKeys = (report: NodeReport): string | null => {
+export const explainInactiveKeys = (
+  report: NodeReport,
+  otherStandbys: readonly (NodeReport | undefined)[],
+): string | null => {
   if (!checksSessionKeys(report.build) || reportsActiveKeys(report)) return null;
-  return report.distress === null
-    ? inactiveKeys
-    : `its guard reports: ${dropPeriod(report.distress)}`;
+  if (report.distress !== null) return `its guard reports: ${dropPeriod(report.distress)}`;
+  // Further keys would take the duties from that standby again.
+  return otherStandbys.some(isChosen)
+    ? 'the stash has set the session keys of another standby'
+    : `its session keys are not active. ${rotateKeys}`;
 };
 
 export const seemsToHaveKeys = (holder: NodeReport | undefined): boolean =>

@@ -148,7 +148,7 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
   const behind = height === null ? null : (head ?? height) - height;
   const unsynced =
     height === null
-      ? `its guard gets no height from it: check the node, and its address in /etc/baton/${config.id}.json`
+      ? `its guard gets no height from it: start its client if it was stopped, or check its address in /etc/baton/${config.id}.json`
       : 'it is not synced';
   const diskFull = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
   const order = explainPendingOrder(facts.pendingOrders, node);
@@ -251,7 +251,10 @@ const checkNode = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPreco
   }
   const health = checkHealth(facts, node, move);
   if (move.ignoresKeys || node === facts.lease?.holder) return health;
-  const why = explainInactiveKeys(report);
+  const others = facts.config.nodes
+    .filter(({ id }) => id !== node && id !== facts.lease?.holder && !facts.silent.includes(id))
+    .map(({ id }) => facts.reports[id]);
+  const why = explainInactiveKeys(report, others);
   return [
     ...health,
     { gate: 'keys', seen: why ?? 'no obstacle', required: 'active session keys', why },
