@@ -13,7 +13,8 @@ export const readFreeText = async (
 ): Promise<string> => {
   const text = given ?? (await context.ask(question)) ?? '';
   const fix = `Give your own words after ${option}, or at a terminal.`;
-  if (text !== '' && isPlaceholder(text, [])) {
+  if (text === '') throw new BatonError('InputInvalid', 'it is empty', { field: option, fix });
+  if (isPlaceholder(text, [])) {
     throw new BatonError('InputInvalid', 'that is only the example that Baton shows', {
       field: option,
       fix,

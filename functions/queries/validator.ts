@@ -9,10 +9,17 @@ import type { Sources } from './sources.ts';
 
 /** Reads a validator's configuration and lease, and checks which execution owns its term. */
 
-const unknownValidator = (validator: ValidatorId): BatonError =>
-  new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
-    fix: 'Type `baton status` for the known ones, or `baton apply validators.yaml` to add it.',
-  });
+const unknownValidator = async (
+  records: Sources['records'],
+  validator: ValidatorId,
+): Promise<BatonError> =>
+  (await records.past.retirement(validator))
+    ? new BatonError('ValidatorUnknown', `${validator} is retired`, {
+        fix: `To bring it back: baton undo ${validator}`,
+      })
+    : new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
+        fix: 'Type `baton status` for the known ones, or `baton apply validators.yaml` to add it.',
+      });
 
 /**
  * Like `requireConfig`, for what also serves a validator without nodes.
@@ -27,7 +34,7 @@ export const requireAnyConfig = async (
     (await records.readConfig(validator, signal)) ??
     (await records.monitored.read(validator, signal));
   if (stored) return stored.config;
-  throw unknownValidator(validator);
+  throw await unknownValidator(records, validator);
 };
 
 /**
@@ -55,7 +62,7 @@ export const requireConfig = async (
   const stored = await deps.records.readConfig(validator, signal);
   if (stored) return stored;
   await rejectMonitored(deps, validator, signal);
-  throw unknownValidator(validator);
+  throw await unknownValidator(deps.records, validator);
 };
 
 export interface NodesConfig {
@@ -85,7 +92,7 @@ export const requireNodesConfig = async (
   const found = await readNodesConfig(deps, validator, signal);
   if (found) return found;
   await rejectMonitored(deps, validator, signal);
-  throw unknownValidator(validator);
+  throw await unknownValidator(deps.records, validator);
 };
 
 /**

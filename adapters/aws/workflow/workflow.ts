@@ -166,7 +166,7 @@ export class Workflow {
       throw workflowError(
         `${name} could not be read`,
         cause,
-        'Check the name: baton history lists the executions.',
+        'Try again. To check the name, list the executions with baton history.',
       );
     }
   }

@@ -222,6 +222,8 @@ export const checkExistingKeys = async (
   return { ...plan, index: await checkOwners(context, [plan], () => indexKeys(context)) };
 };
 
+const purposesWithNodes: readonly Admission['purpose'][] = ['restore', 'use', 'adopt'];
+
 /**
  * @returns false if the chain cannot confirm the silence, for example because it has halted.
  * @throws BatonError HolderSigns, or ProbeFailed with the advice `ifUnconfirmed`, if that is given.
@@ -234,7 +236,10 @@ export const requireSilentKeys = (
   requireSilence(
     context,
     admissions.flatMap(({ mustBeSilent }) => mustBeSilent ?? []),
-    ifUnconfirmed,
+    {
+      ifUnconfirmed,
+      hasNodes: admissions.some(({ purpose }) => purposesWithNodes.includes(purpose)),
+    },
   );
 
 export interface ClaimedWrite<T> {

@@ -6,6 +6,8 @@ import {
 import { getChain, getDutyNumbering } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
+import { reportsDistress } from '../../../core/compat/legacy-text.ts';
+import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
 import type { Evidence } from '../../../core/safety/evidence.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
@@ -113,6 +115,12 @@ export const explainsSignatures = async (
     return (
       lastSigned === null && arbiter.hasClaims && missedLatestDuties(context, config, seen.height)
     );
+  }
+  if (hasDistinctKeys(config)) {
+    const nodes = config.nodes.map(({ id }) => id);
+    // The stash may have chosen a standby, whose keys no other node has.
+    const reports = await readLiveReports(context, config.id, nodes);
+    if (reports.some((report) => reportsDistress(report, 'KeysActive'))) return true;
   }
   const { holder, watermark: start } = (await context.lease.read(config.id)) ?? {};
   if (!holder || !(await context.records.readReport(config.id, holder))?.signing) return false;

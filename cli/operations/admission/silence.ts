@@ -149,7 +149,14 @@ export const adviseUnconfirmed = ({ chainNotSeen }: ChainNotSeenOption): string 
 export const requireSilence = async (
   context: SilenceContext,
   enrolling: readonly ValidatorConfig[],
-  ifUnconfirmed: SilenceClaim['ifUnconfirmed'] = null,
+  {
+    ifUnconfirmed = null,
+    hasNodes = false,
+  }: {
+    readonly ifUnconfirmed?: SilenceClaim['ifUnconfirmed'];
+    /** Baton has given these keys to a node before, so the signer may be that node. */
+    readonly hasNodes?: boolean;
+  } = {},
 ): Promise<boolean> => {
   if (enrolling.length > 0) {
     context.output.progress(
@@ -164,7 +171,9 @@ export const requireSilence = async (
   const signing = results.filter(({ signs: { state } }) => state === 'signs');
   const ifSigning = {
     problem: `somebody signs for ${signing.map(({ id }) => id).join(', ')} now; nothing was written`,
-    fix: 'Stop the old signer and move its key to offline storage, then run the same command again.',
+    fix: hasNodes
+      ? 'If one of its own nodes signs, let that guard reach this table, so that Baton can recognise its signatures. If anything else has the key, stop it. Then run the same command again.'
+      : 'Stop the old signer and move its key to offline storage, then run the same command again.',
   };
   for (const { id, signs } of signing.length > 0 ? signing : results) {
     requireSilent(signs, { signer: `every signer of ${id}`, ifSigning, ifUnconfirmed });

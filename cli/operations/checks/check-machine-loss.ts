@@ -53,7 +53,9 @@ const adviseProof = (state: LossFacts, node: NodeConfig): string => {
   const awaitsCut =
     getLossProof({ ...state, confirmedSwitches: [node.id] }, node.id) !==
     getLossProof(state, node.id);
-  return awaitsCut ? describeUnconfirmed(state.config.id, node.name) : lossRemedy;
+  return awaitsCut
+    ? describeUnconfirmed(state.config.id, node.name)
+    : `${lossRemedy} Then: baton apply validators.yaml`;
 };
 
 const diagnoseLoss = (state: LossFacts, tests: Tests): Diagnosis => {

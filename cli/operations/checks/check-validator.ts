@@ -59,6 +59,7 @@ export interface ValidatorReading {
   readonly validator: ValidatorId;
   /** It is not enrolled, so it needs no lease, key or drill yet. */
   readonly isPrepared?: boolean;
+  readonly isRetired?: boolean;
   /** The stack has SingleOperator=true. */
   readonly singleOperator?: boolean;
   readonly caller: Observed<string>;
@@ -425,7 +426,10 @@ export const checkValidatorReading = (
   context: DoctorContext,
 ): Finding[] => {
   const { validator, state } = reading;
-  const missing = (): Diagnosis => fail('It is not configured.', 'baton apply validators.yaml');
+  const missing = (): Diagnosis =>
+    reading.isRetired
+      ? fail('It is retired.', `To bring it back: baton undo ${validator}`)
+      : fail('It is not configured.', 'baton apply validators.yaml');
   const diagnoses = state
     ? runValidatorChecks(reading, state, context)
     : [

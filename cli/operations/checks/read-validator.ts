@@ -72,6 +72,7 @@ export const readValidator = async (
   return {
     validator,
     isPrepared: prepared !== undefined,
+    isRetired: !loaded && !!observedValue(await observe(records.past.retirement(validator))),
     caller,
     config,
     lease,

@@ -236,7 +236,9 @@ export const endLease = async (
     return record({ kind: 'attested', node, term, atMs: context.clock.epochMs(), ...attestation });
   }
   const attester = (await mayActAlone(context, config)) ? 'run' : 'a second custodian runs';
+  const canRelinquish = acceptsEvidence(config.policy, 'relinquished');
+  const first = canRelinquish ? 'Start its guard, and run this again. Or make' : 'Make';
   throw new BatonError('HolderNotFenced', message, {
-    fix: `Start its guard, and run this again. Or make sure that ${describeFacts('it')}. Then ${attester}: baton retire ${id} --stop --attest STATEMENT`,
+    fix: `${first} sure that ${describeFacts('it')}. Then ${attester}: baton retire ${id} --stop --attest STATEMENT`,
   });
 };
