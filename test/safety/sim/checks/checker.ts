@@ -325,7 +325,9 @@ export class InvariantChecker extends ViolationReporter {
       this.violate(`FENCED without evidence of term ${after.term} for ${before.holder}`);
       return;
     }
-    if (!this.#options.config().policy.evidence.includes(evidence.kind)) {
+    // `retire --attest` needs neither the policy nor a request, and its lease releases no key.
+    const isRetirement = evidence.kind === 'attested' && after.claim === endClaim;
+    if (!isRetirement && !this.#options.config().policy.evidence.includes(evidence.kind)) {
       this.violate(`evidence ${evidence.kind} is not accepted by the policy`);
     }
     const machine = this.#options.machines.get(before.holder);
@@ -333,7 +335,7 @@ export class InvariantChecker extends ViolationReporter {
     if (machine.canSign()) {
       this.violate(`${machine.name} is said to be fenced (${evidence.kind}) and can sign`);
     }
-    if (evidence.kind === 'attested') this.#onAttested(after);
+    if (evidence.kind === 'attested' && !isRetirement) this.#onAttested(after);
     if (evidence.kind === 'powered-off' && !machine.wasStoppedSince(this.#takenMs)) {
       this.violate(`${machine.name} is said to be powered off and is ${machine.power}`);
     }
@@ -395,7 +397,8 @@ export class InvariantChecker extends ViolationReporter {
 
   onEnd(execution: Execution, result: RunResult): void {
     // Its request was no longer needed, so it claims no move.
-    if (result.status === 'SUCCEEDED' && execution.entered.has('Withdrawn')) {
+    const isCalledOff = execution.entered.has('Withdrawn') || execution.entered.has('Cancelled');
+    if (result.status === 'SUCCEEDED' && isCalledOff) {
       this.#options.log(`Execution ${execution.name} is withdrawn.`);
       return;
     }

@@ -16,7 +16,7 @@ import { currentRelease, type ClientMachine } from './client-machine.ts';
 import type { Deployment } from './deployment.ts';
 import { region, runInstallJob, type Job } from './installer.ts';
 
-/** A model of the administrator's AWS services. Stacks, roles and tags have no effect here. */
+/** A model of the administrator's AWS services. Stacks and roles have no effect here. */
 
 type Request = Parameters<Command['sendOnce']>[0];
 
@@ -134,11 +134,12 @@ export const openAdmin = (context: Context, deployment: Deployment): Admin => {
       delete: async () => true,
     },
     machines: {
-      find: async (id: string) => findMachine(deployment, id) && { stack: home.stack },
+      find: async (id: string) =>
+        findMachine(deployment, id) && (deployment.untagged.has(id) ? {} : { stack: home.stack }),
       agentVersion: async (id: string) => (isOnline(deployment, id) ? minAgentVersion : undefined),
       readStopLoss: async () => ({ instanceType: 'm7i.large', disks: 'none', losesAddress: false }),
-      tag: async () => undefined,
-      untag: async () => undefined,
+      tag: async (id: string) => void deployment.untagged.delete(id),
+      untag: async (id: string) => void deployment.untagged.add(id),
     },
     install: jobs,
     get fence(): Command {

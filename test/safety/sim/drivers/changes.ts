@@ -42,7 +42,9 @@ export class ChangingOperator {
     // The checker compares each approval with the configuration of its time.
     world.writeListeners.push(({ pk, after }) => {
       if (pk !== itemKeys.config(world.config.id) || !after) return;
-      world.validators[0].config = unmarshall(after)['config'] as ValidatorConfig;
+      // A retired validator has none.
+      const { config } = unmarshall(after) as { config?: ValidatorConfig };
+      if (config) world.validators[0].config = config;
     });
   }
 
@@ -155,7 +157,7 @@ export class ChangingOperator {
   }
 
   /** Lists this key in validators.yaml, or deletes it there. */
-  protected editKeys(publicKey: string): string {
+  editKeys(publicKey: string): string {
     const others = this.publicKeys.filter((key) => key !== publicKey);
     const isAdded = others.length === this.publicKeys.length;
     return this.edit('chain', { publicKeys: isAdded ? [...others, publicKey] : others });

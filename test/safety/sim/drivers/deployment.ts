@@ -9,9 +9,11 @@ import {
   type QuarantineNotes,
 } from '../../../../core/failover/fencing/quarantine.ts';
 import { hasSigningKey, type Member } from '../../../../core/guard/member.ts';
+import type { Lease } from '../../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { homeVantage } from '../../../../core/watch/shard.ts';
 import type { Caller } from '../cloud/network.ts';
+import { getFirstHolder } from '../enrolment.ts';
 import { epochAtStartMs } from '../node/proc.ts';
 import type { MachineSystemd } from '../operator/systemd.ts';
 import { robin } from '../operators.ts';
@@ -85,6 +87,8 @@ export class Deployment {
   lastSigner: ClientMachine | undefined;
   /** Those who decide the next request. */
   readonly approvers: ApproverKind[];
+  /** The ids of the machines whose tag `baton node remove` has removed. */
+  readonly untagged = new Set<string>();
   readonly downVantages = new Set<string>();
   #lastDutyMs = -Infinity;
 
@@ -103,6 +107,7 @@ export class Deployment {
     const spareEntry = findSpareEntry(plan);
     const mode = setup === 'auto' ? 'auto' : 'approve';
     const people = { answerers: this.approvers, approveAfterMs, attests: true };
+    const publishesAll = plan.publishesAll ?? plan.hasOldFiles;
     this.world = new World({
       seed,
       scenario: { ...getScenario('watched'), mode, config, ...people },
@@ -117,7 +122,7 @@ export class Deployment {
         getProbes: (caller) => this.#getProbes(caller),
         createMachine: (options) =>
           new ClientMachine(
-            { ...options, ...(plan.hasOldFiles && { publishesLastDuty: true }) },
+            { ...options, ...(publishesAll && { publishesLastDuty: true }) },
             {
               network,
               folder,
@@ -132,7 +137,7 @@ export class Deployment {
           ),
       },
     });
-    if (plan.hasOldFiles) this.world.furtherNodeItems = ['client', 'keys', 'duty'];
+    if (publishesAll) this.world.furtherNodeItems = ['client', 'keys', 'duty'];
     this.machines = this.world.nodes.slice(0, this.hasBaton ? undefined : 1) as ClientMachine[];
     this.spare = this.machines.find(({ id }) => id === spareEntry?.id);
     if (this.spare) this.spare.guardRelease = null;
@@ -172,8 +177,11 @@ export class Deployment {
     return this.world.scheduler.nowMs;
   }
 
+  /** Until the enrolment, the one that validators.yaml names. */
   get holder(): ClientMachine {
-    return this.world.machine(this.world.lease().holder) as ClientMachine;
+    const { config } = this.world;
+    const lease = this.#read<Lease>(itemKeys.lease(config.id));
+    return this.world.machine(lease?.holder ?? getFirstHolder(config)) as ClientMachine;
   }
 
   /** The configuration in the table. Until that has nodes, the one of the first validators.yaml. */

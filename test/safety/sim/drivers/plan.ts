@@ -53,6 +53,10 @@ export interface Plan {
   readonly arrangement?: Arrangement;
   /** Old files come back, so the guards and the units inspect those of their clients. */
   readonly hasOldFiles?: boolean;
+  /** A set begins without some of the chain's active keys. Old files imply that. */
+  readonly hasCustomers?: boolean;
+  /** The guards publish their client, their keys and their last duty. Old files imply that. */
+  readonly publishesAll?: boolean;
   /** Watch also counts each duty on the chain. */
   readonly hasDutyHealth?: boolean;
   /** How long a request for approval stays open. */

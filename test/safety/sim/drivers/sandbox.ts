@@ -22,6 +22,7 @@ import { createPeerServer, type Accept, type PeerSockets } from './peer-link.ts'
 type Pbkdf2Arguments = Parameters<typeof crypto.pbkdf2>;
 
 const { open } = fs.promises;
+const { createServer: createUnixServer } = net;
 
 const spawn = (program: string): never => {
   throw new TypeError(`${program} is not simulated`);
@@ -58,7 +59,9 @@ const listReplacements = (folder: string): readonly (readonly [object, object])[
     {
       connect: (to: string | { host: string }) =>
         typeof to === 'string' ? connect(to) : getPeerSockets().connect(to.host),
-      createServer: (_: object, accept: Accept) => createPeerServer(getPeerSockets(), accept),
+      // Only the server for peers passes options. A fake's own Unix socket is real.
+      createServer: (options: object, accept?: Accept) =>
+        accept ? createPeerServer(getPeerSockets(), accept) : createUnixServer(options),
     },
   ],
   [childProcess, { spawn }],

@@ -188,7 +188,7 @@ export const withDeployment = async <T>(
   await setImmediate();
   const random = new Prng(-seed);
   return inDriverSandbox(random, async (folder) => {
-    const network = model.createNetwork(folder, random, plan.hasOldFiles);
+    const network = model.createNetwork(folder, random, plan.hasCustomers ?? plan.hasOldFiles);
     const deployment = new Deployment({ plan, network, folder, drivers });
     const { world } = deployment;
     const shown = { setup, policy, hosting, attester, pace, nodes, evidence, timing };

@@ -46,7 +46,9 @@ const listOmissions = ({ obstacles = [], health }: Status, rows: readonly Row[])
         (node === null || row.node === null || row.node === node),
     );
   });
-  const omitsOutage = health === 'failing' && !raised.some(({ check }) => check === 'status');
+  // In a restored table, the status too names only that as the outage's cause.
+  const omitsOutage =
+    health === 'failing' && !raised.some(({ check }) => check === 'status' || check === 'table');
   return [...omitted.map(({ code }) => code), ...(omitsOutage ? ['the outage'] : [])].map(
     (what) => `the status shows ${what}, but the doctor does not`,
   );
@@ -60,8 +62,12 @@ const listOtherAdvice = (status: Status, rows: readonly Row[]): string[] => {
       !/^baton (doctor|approve|attest) /.test(command) &&
       !rows.some(({ next }) => next?.includes(command)),
   );
-  // During a pause, the status says nothing about a silent guard.
-  const silent = status.nodes.filter(({ guard }) => guard === 'silent' && status.paused === null);
+  // During a pause or after a restore, the status gives no advice on a silent guard.
+  const silent = status.nodes.filter(
+    ({ name, guard }) =>
+      guard === 'silent' &&
+      status.remarks.some(({ text }) => text.includes(`The guard of ${name} `)),
+  );
   const added = rows.filter(
     ({ node, next }) =>
       silent.some(({ name }) => name === node) &&

@@ -89,10 +89,14 @@ export const typeCommand = async (deployment: Deployment, line: string): Promise
     print(question);
     return true;
   };
+  const ask = async (question: string): Promise<string> => {
+    print(question);
+    return 'I have checked the machines myself.';
+  };
   const program = buildProgram(
     (_, __, need) => {
       const context = world.operators.createContext(chooseCaller(need, words));
-      return openAdmin({ ...context, output, confirm }, deployment);
+      return openAdmin({ ...context, output, confirm, ask }, deployment);
     },
     () => output,
   );

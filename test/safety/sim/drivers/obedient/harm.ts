@@ -17,9 +17,10 @@ const effectMs = 120_000;
 const announcedMs = 25 * 60_000;
 const maxSuspects = 3;
 
-const announcesStop = /\b(interrupts?|stops?) (signing|the validator)|\bmiss(es)? (about|some)/i;
+const announcesStop =
+  /\b(interrupts?|stops?) (signing|the validator)|\bmiss(es)? (about|some)|will be stopped|would stop/i;
 /** An operator knows that a new term interrupts signing, and its request says so. */
-const beginsTerm = /^baton (approve|drain|failover|switchover|lower-floor)\b/;
+const beginsTerm = /^baton (apply|approve|drain|failover|switchover|lower-floor)\b/;
 
 /** A signer that reconnects misses this much. */
 const getToleranceMs = ({ model }: ObedientPlan): number => Math.max(10_000, 2 * model.dutyMs);
@@ -113,7 +114,7 @@ export const findHarmfulAct = async (
     const withMs = await runControl(plan, obey, { ...control, takesAct: true });
     if (withMs <= toleranceMs) continue;
     const withoutMs = await runControl(plan, obey, { ...control, takesAct: false });
-    if (withMs - withoutMs <= toleranceMs) continue;
+    if (withoutMs > toleranceMs || withMs - withoutMs <= toleranceMs) continue;
     const [missed, spared] = [withMs, withoutMs].map((lengthMs) => Math.round(lengthMs / 1_000));
     const detail = `act ${control.index + 1}, ${act.what}: ${missed} s missed, against ${spared} s without it`;
     return { code: 'StoppedByAdvice', detail };

@@ -5,15 +5,11 @@ import { advance } from '../../unattended.ts';
 import { writeAllPeers } from '../admin.ts';
 import type { ClientMachine } from '../client-machine.ts';
 import type { Deployment } from '../deployment.ts';
-import type { Step } from './steps.ts';
 
 /** What the operator does on a machine: the printed shell commands, and the repairs in words. */
 
 /** The node that a step is about: the last one after "on", or else the first that it names. */
-export const findMachine = (
-  { machines }: Deployment,
-  { text }: Step,
-): ClientMachine | undefined => {
+export const findMachine = ({ machines }: Deployment, text: string): ClientMachine | undefined => {
   const names = machines.map(({ name }) => name).join('|');
   const place = [...text.matchAll(new RegExp(`\\bon (${names})\\b[:,]`, 'gi'))].at(-1)?.[1];
   const name = place ?? new RegExp(`\\b(${names})\\b`).exec(text)?.[1];
@@ -34,7 +30,7 @@ export const stopGuard = (machine: ClientMachine): void => {
   machine.stopGuardUnit(() => undefined);
 };
 
-const restartGuard = (machine: ClientMachine): void => {
+export const restartGuard = (machine: ClientMachine): void => {
   machine.isGuardStopped = false;
   if (machine.guardMasked) return;
   if (machine.guard) machine.restartGuard();
@@ -75,16 +71,20 @@ const shellCommands: readonly ShellCommand[] = [
   },
 ];
 
+interface Shell {
+  /** Nobody can log in to a machine that is down. */
+  readonly canRun: (machine: ClientMachine) => boolean;
+  readonly run: (machine: ClientMachine, deployment: Deployment) => unknown;
+}
+
 /** Undefined if the simulated machines have no such command. */
-export const findShellCommand = (
-  command: string,
-): ((machine: ClientMachine, deployment: Deployment) => unknown) | undefined => {
+export const findShellCommand = (command: string): Shell | undefined => {
   for (const { pattern, run, isRemote } of shellCommands) {
     const found = pattern.exec(command.replace(/^sudo /, ''));
     if (!found) continue;
-    return (machine, deployment) => {
-      if (machine.up || isRemote) return run(machine, deployment, found.slice(1));
-      return deployment.world.log(`${machine.name} is down, so nobody can log in.`);
+    return {
+      canRun: ({ up, destroyed }) => (isRemote ? !destroyed : up),
+      run: (machine, deployment) => run(machine, deployment, found.slice(1)),
     };
   }
   return undefined;
@@ -92,17 +92,27 @@ export const findShellCommand = (
 
 export interface Repair {
   readonly id: string;
-  /** The words that ask for it. */
+  /** The words that ask for it. Their group `node` names the machine, if the step has several. */
   readonly pattern: RegExp;
   /** The condition that those words state, which the operator checks first. */
-  readonly applies: (machine: ClientMachine, deployment: Deployment) => boolean;
+  readonly applies: (machine: ClientMachine, deployment: Deployment, text: string) => boolean;
   readonly run: (machine: ClientMachine, deployment: Deployment) => void;
   /** The step's command is for the case in which the repair does not apply. */
   readonly replacesCommand?: true;
+  /** The step need name no machine. */
+  readonly editsFile?: true;
 }
 
-const acceptAttestations = (_: ClientMachine, { file }: Deployment): void => {
-  const policy = file.validators[0]['policy'] as { evidence: string[]; assumptions?: object };
+interface Policy {
+  evidence: string[];
+  assumptions?: object;
+  onControlPlaneLoss: string;
+}
+
+const getPolicy = ({ file }: Deployment): Policy => file.validators[0]['policy'] as Policy;
+
+const acceptAttestations = (_: ClientMachine, deployment: Deployment): void => {
+  const policy = getPolicy(deployment);
   policy.evidence = [...new Set([...policy.evidence, 'attested'])];
   policy.assumptions = { attested: 'Whoever attests has seen it.', ...policy.assumptions };
 };
@@ -110,12 +120,22 @@ const acceptAttestations = (_: ClientMachine, { file }: Deployment): void => {
 export const repairs: readonly Repair[] = [
   {
     id: 'start the machine',
-    pattern: /\bstart (the machine|it) if it is down/i,
-    applies: ({ up }) => !up,
-    run: (machine, { hosting }) => {
-      if (!machine.destroyed) hosting.setPower(machine, true);
-    },
+    pattern: /\bstart (the machine|it) if it is down|Check that the machine runs/i,
+    applies: ({ up, destroyed }) => !up && !destroyed,
+    run: (machine, { hosting }) => hosting.setPower(machine, true),
     replacesCommand: true,
+  },
+  {
+    id: 'start the guard',
+    pattern: /\bStart its guard\b/,
+    applies: ({ up, guard }) => up && guard === null,
+    run: restartGuard,
+  },
+  {
+    id: 'unmask the client',
+    pattern: /if the client's unit is masked too/,
+    applies: ({ up, nodeMasked }) => up && nodeMasked,
+    run: (machine) => (machine.nodeMasked = false),
   },
   {
     id: 'start the client',
@@ -135,18 +155,29 @@ export const repairs: readonly Repair[] = [
     pattern: /\badd attested to policy\.evidence/,
     applies: () => true,
     run: acceptAttestations,
+    editsFile: true,
+  },
+  {
+    id: 'hold during an outage',
+    pattern: /Set policy\.onControlPlaneLoss to hold/,
+    applies: () => true,
+    run: (_, deployment) => (getPolicy(deployment).onControlPlaneLoss = 'hold'),
+    editsFile: true,
   },
   {
     id: 'list the peers',
     pattern: /"peers" in the guards' files|in peers\.nodes/,
     applies: () => true,
     run: (_, deployment) => writeAllPeers(deployment),
+    editsFile: true,
   },
   {
     id: 'set new session keys',
-    pattern: /\bsign setKeys\b/,
-    // A standby lacks the active keys by design, so that is advice only for a failover.
-    applies: ({ up }, deployment) => up && deployment.findProblem()?.code === 'NobodySigns',
+    pattern: /(?<node>\w+)(:| is not ready:) its session keys are not active\..* sign setKeys\b/,
+    // A standby lacks the active keys by design, so that is advice only for a move.
+    applies: ({ up }, deployment, text) =>
+      up &&
+      (text.includes('CandidateNotReady') || deployment.findProblem()?.code === 'NobodySigns'),
     run: ({ name }, { network }) => network.setKeys?.(name),
   },
 ];

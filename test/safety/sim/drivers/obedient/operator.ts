@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
 import { ChangingOperator } from '../changes.ts';
 import type { Finding } from '../simulate.ts';
 import {
@@ -7,7 +9,7 @@ import {
   type StatusJson,
 } from './agreement.ts';
 import { isSimulated, refusesSetUp, typeCommand, type Typed } from './commands.ts';
-import { isConditionMet } from './conditions.ts';
+import { fillStatement, isConditionMet } from './conditions.ts';
 import { toKind } from './kinds.ts';
 import { findMachine, findShellCommand, repairs } from './machine-steps.ts';
 import { listCommands, listSteps, type Step } from './steps.ts';
@@ -37,6 +39,8 @@ export interface Observer {
 
 /** The operator gives a step this long to work, before they take it again. */
 export const patienceMs = 180_000;
+/** They give up after this many looks, a minute apart, once the faults have ended. */
+export const maxLooks = 45;
 /** The step of such a row of the doctor's is taken once. */
 const isWarning = /^(warn|not checked) /;
 const doctorChance = 0.25;
@@ -49,13 +53,15 @@ const hasPlaceholder = (command: string): boolean => / [A-Z]{3,}\b|…/.test(com
 export class ObedientOperator extends ChangingOperator {
   readonly findings: Finding[] = [];
   readonly acts: Act[] = [];
-  /** The kinds of advice that the operator has followed. */
+  /** The kinds of advice that the operator has followed, also as a step of a story. */
   readonly followed = new Set<string>();
   /** The printed commands that the simulator cannot run. */
   readonly skipped = new Set<string>();
   observer: Observer | undefined;
   /** No further fault begins. */
   isSpared = false;
+  /** The commands that would work against the operator's present wish. */
+  declined: RegExp | undefined;
   #readMessages = 0;
   #isStopPlanned = false;
   /** The moves that the operator has started, and whose end they have not yet read. */
@@ -70,10 +76,12 @@ export class ObedientOperator extends ChangingOperator {
   /** Runs a command line of Baton in a folder that holds the current validators.yaml. */
   async type(line: string): Promise<Typed> {
     const { world } = this.deployment;
-    this.writeFile();
+    const file = this.writeFile();
     world.log(`$ ${line}`);
+    this.followed.add(toKind(line));
     const typed = await typeCommand(this.deployment, line);
     world.log(typed.text);
+    Object.assign(this.deployment.file, parse(readFileSync(file, 'utf8')));
     const { execution, status } = (typed.json ?? {}) as { execution?: string; status?: string };
     if (execution && status === 'RUNNING' && !onlyReads.test(line)) this.#moves.add(execution);
     return typed;
@@ -83,6 +91,12 @@ export class ObedientOperator extends ChangingOperator {
   async planStop<T>(work: () => Promise<T>): Promise<T> {
     this.#isStopPlanned = true;
     return work().finally(() => (this.#isStopPlanned = false));
+  }
+
+  /** Does something that Baton has called safe, so that it is judged like any advice. */
+  async perform(what: string, work: () => Promise<void>): Promise<void> {
+    const advice = { text: '', advisedMs: this.deployment.nowMs };
+    await this.#act(what, advice, () => work().then(() => ''));
   }
 
   /** Takes every step that the text names, and then those that their output names. */
@@ -174,10 +188,13 @@ export class ObedientOperator extends ChangingOperator {
 
   async #take(step: Step, advisedMs: number, read: Set<string>): Promise<void> {
     const { deployment } = this;
-    const machine = findMachine(deployment, step);
     const advice = { text: step.text, advisedMs };
-    for (const { id, pattern, applies, run, replacesCommand } of repairs) {
-      if (!machine || !pattern.test(step.text) || !applies(machine, deployment)) continue;
+    for (const { id, pattern, applies, run, replacesCommand, editsFile } of repairs) {
+      const found = pattern.exec(step.text);
+      if (!found) continue;
+      const about = found.groups?.['node'] ?? step.text;
+      const machine = editsFile ? deployment.machines[0] : findMachine(deployment, about);
+      if (!machine || !applies(machine, deployment, step.text)) continue;
       this.followed.add(id);
       await this.#act(`${id} (${machine.name})`, advice, async () => {
         run(machine, deployment);
@@ -185,7 +202,10 @@ export class ObedientOperator extends ChangingOperator {
       });
       if (replacesCommand) return;
     }
-    for (const { command, leadIn } of listCommands(step)) {
+    const machine = findMachine(deployment, step.text);
+    for (const { command: printed, leadIn } of listCommands(step)) {
+      const command = fillStatement(printed, machine);
+      if (this.declined?.test(command)) continue;
       const isMet = isConditionMet(leadIn, machine);
       if (isMet === undefined) this.skipped.add(`${leadIn}${command}`.replaceAll(/\s+/g, ' '));
       if (!isMet) continue;
@@ -196,17 +216,18 @@ export class ObedientOperator extends ChangingOperator {
         return;
       }
       if (shell && !machine) this.report('WrongAdvice', `no machine is named for ${command}`);
-      this.followed.add(toKind(command));
+      if (machine && shell?.canRun(machine) === false) continue;
+      if (!command.includes('--help')) this.followed.add(toKind(command));
       if (onlyReads.test(command)) await this.#read(command, read);
       else if (shell && machine) {
         await this.#act(`${command} (${machine.name})`, advice, async () => {
-          await shell(machine, deployment);
+          await shell.run(machine, deployment);
           return '';
         });
       } else if (!isAttestation(command)) {
         const run = async () => (await this.#typeAdvised(command)).text;
-        const printed = await this.#act(command, advice, run);
-        if (printed !== null) await this.follow(printed, deployment.nowMs, read);
+        const output = await this.#act(command, advice, run);
+        if (output !== null) await this.follow(output, deployment.nowMs, read);
       }
     }
   }

@@ -44,7 +44,7 @@ export const unrepairedFaults: readonly ClientEvent[] = [
   },
 ];
 
-const lossForGood: ClientEvent = {
+export const lossForGood: ClientEvent = {
   id: 'machine-lost',
   title: 'A machine is lost for good, while another one exists',
   begin: (machine, { machines, listed }) => {
@@ -90,6 +90,7 @@ export const drawObedientPlan = (
     ...drawPlan(model, seed),
     ...setUp,
     setup: setUp.setup === 'auto' ? 'auto' : 'approve',
+    publishesAll: true,
     attester: random.pick(['powers-off', 'fences'] as const),
   };
   const fitting = stories.filter(({ id, fits }) => id === (storyId ?? id) && fits(plan));
@@ -100,6 +101,7 @@ export const drawObedientPlan = (
     ...plan,
     steps: Array.from({ length }, () => drawStep(random, plan)),
     story,
+    ...story?.needs,
     storyAfterMs: random.between(0, random.pick([5_000, 200_000])),
     maxLookMs: random.pick([30_000, 90_000, 180_000]),
   };

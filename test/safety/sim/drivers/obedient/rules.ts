@@ -1,7 +1,7 @@
 import { advance } from '../../unattended.ts';
 import type { Deployment } from '../deployment.ts';
 import { listViolations, simulateDriver, type DriverOutcome, type Finding } from '../simulate.ts';
-import { ObedientOperator, type Act } from './operator.ts';
+import { maxLooks, ObedientOperator, type Act } from './operator.ts';
 import type { ObedientPlan } from './plan.ts';
 import { findHarmfulAct, SigningLog } from './harm.ts';
 
@@ -13,7 +13,6 @@ import { findHarmfulAct, SigningLog } from './harm.ts';
  *    and without a command that refuses this set-up.
  */
 
-const giveUpMs = 45 * 60_000;
 const startLimitMs = 20 * 60_000;
 const calmMs = 20_000;
 const recoveryLookMs = 60_000;
@@ -39,12 +38,12 @@ const awaitCalm = async (deployment: Deployment, limitMs: number): Promise<boole
   return true;
 };
 
-const start = async (operator: ObedientOperator, { arrangement, pace }: ObedientPlan) => {
+const start = async (operator: ObedientOperator, { arrangement, pace, story }: ObedientPlan) => {
   const { deployment } = operator;
   if (arrangement === undefined) {
     deployment.boot();
     deployment.startSurvey();
-  } else await operator.protect();
+  } else await (story?.protect?.(operator) ?? operator.protect());
   if (!(await awaitCalm(deployment, startLimitMs))) {
     operator.report('DeadEnd', `the set-up does not start: ${findProblem(deployment)}`);
   }
@@ -68,20 +67,27 @@ const scheduleFaults = (operator: ObedientOperator, { steps }: ObedientPlan): vo
   }
 };
 
+/** Like the doctor, a test of the fences promises no repair. */
 const findLoop = (acts: readonly Act[]): Act | undefined =>
-  acts.find(({ what }) => acts.filter((act) => act.what === what).length > maxTries);
+  acts.find(
+    ({ what }) =>
+      !/^baton fence-test \S+$/.test(what) &&
+      acts.filter((act) => act.what === what).length > maxTries,
+  );
 
 const recover = async (operator: ObedientOperator): Promise<void> => {
   const { deployment, acts } = operator;
   const { world } = deployment;
-  const [endMs, firstAct] = [deployment.nowMs + giveUpMs, acts.length];
+  const firstAct = acts.length;
+  let looks = 0;
   world.log('The faults have ended.');
   do {
     await operator.look();
+    looks += 1;
     const loop = findLoop(acts.slice(firstAct));
     const problem = findProblem(deployment);
     if (loop) return operator.report('Loop', `${loop.what}, with ${problem}`);
-    if (problem && deployment.nowMs > endMs) return operator.report('DeadEnd', problem);
+    if (problem && looks > maxLooks) return operator.report('DeadEnd', problem);
   } while (!world.checker.isUnsafe && !(await awaitCalm(deployment, recoveryLookMs)));
 };
 
@@ -102,6 +108,11 @@ const obey = async (operator: ObedientOperator, plan: ObedientPlan): Promise<voi
     await lookUntil(() => storyMs);
     world.log(`EVENT the story ${plan.story.id} begins.`);
     await plan.story.run(operator);
+  }
+  if (plan.story?.findProblem) {
+    await advance(world, Math.max(0, deployment.busyUntilMs - deployment.nowMs));
+    const problem = await plan.story.findProblem(operator);
+    return problem === null ? undefined : operator.report('DeadEnd', problem);
   }
   await lookUntil(() => deployment.busyUntilMs);
   await recover(operator);

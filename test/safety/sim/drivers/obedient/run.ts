@@ -1,6 +1,7 @@
 import { addVerdict, emptyResults, hasPassed, printResults, printVerdict } from '../../results.ts';
 import { memberModels, models, selectModels } from '../models.ts';
 import { toVerdict } from '../simulate.ts';
+import { reportUnfollowed } from './coverage.ts';
 import { drawObedientPlan, openStream, type ObedientPlan } from './plan.ts';
 import { simulateObedience } from './rules.ts';
 import { stories } from './stories/stories.ts';
@@ -17,7 +18,7 @@ export interface ObedientOptions {
 
 const allModels = { ...models, ...memberModels };
 
-const drawRun = (
+export const drawRun = (
   seed: number,
   { driver = 'all', story }: Pick<ObedientOptions, 'driver' | 'story'>,
 ): { name: string; plan: ObedientPlan | null } => {
@@ -80,8 +81,11 @@ export const runObedient = async (options: ObedientOptions): Promise<number> => 
       ...plan.steps.map(({ event }) => event.id),
     ];
     const flags = `--driver ${name} --seed ${seed}${story ? ` --story ${story}` : ''}`;
-    console.log(`SEED=${seed} npm run sim -- --obedient ${flags}   # ${events.join(', ')}`);
+    console.log(`The run: ${events.join(', ')}.`);
+    console.log(`SEED=${seed} npm run sim -- --obedient ${flags}`);
   }
+  if (seeds > 1)
+    reportUnfollowed(new Set(Object.keys(counts.followed))).forEach((line) => console.log(line));
   printResults(results);
   const cpuSeconds = Math.round(process.cpuUsage().user / 100_000) / 10;
   console.log(JSON.stringify({ ...total, ...counts, cpuSeconds }));

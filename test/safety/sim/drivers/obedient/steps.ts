@@ -8,7 +8,8 @@ export interface Step {
 }
 
 /** Each of these ends a line's description, and begins its advice. */
-const label = /(?:^\s*|\s{2,}|\.\s)(?:next(?:, [^:]+)?|then|only if [\w ]+):\s+(?=\S)|, run: /i;
+const label =
+  /(?:^\s*|\s{2,}|\.\s)(?:next(?:, [^:]+)?|then|after the stop|to let [\w ]+|only if [\w ]+):\s+(?=\S)|, run: /i;
 const nodeLabel = /^\s*on [\w-]+:\s+(?=\S)/i;
 const getIndent = (line: string): number => line.length - line.trimStart().length;
 

@@ -1,0 +1,190 @@
+import assert from 'node:assert/strict';
+import { describe, expect, test } from 'vitest';
+import { validator } from '../../enrolment.ts';
+import { advance } from '../../unattended.ts';
+import { firstStart, type ClientEvent } from '../events.ts';
+import { isolation } from '../faults.ts';
+import { memberModels, models } from '../models.ts';
+import type { DriverModel } from '../network.ts';
+import { planEvent } from '../plan.ts';
+import { stopGuard } from './machine-steps.ts';
+import type { ObedientOperator } from './operator.ts';
+import { lossForGood, unrepairedFaults, type ObedientPlan } from './plan.ts';
+import { simulateObedience } from './rules.ts';
+import { drainMachine } from './stories/machines.ts';
+import { complete, persist, waitUntil } from './stories/persist.ts';
+import { restoreTable } from './stories/restore.ts';
+
+/** Situations in which the random runs have met advice that did harm, or led nowhere. */
+
+type Run = (operator: ObedientOperator) => Promise<unknown>;
+
+const obey = async (model: DriverModel, changes: Partial<ObedientPlan>, run?: Run) => {
+  const story = run && {
+    id: 'directed',
+    fits: () => true,
+    run: async (operator: ObedientOperator) => void (await run(operator)),
+  };
+  const { findings, lines, acts, missedMs } = await simulateObedience({
+    ...planEvent(model, firstStart, { seed: 1, setup: 'approve' }),
+    ...{ steps: [], story: story ?? null, storyAfterMs: 0, maxLookMs: 60_000, publishesAll: true },
+    attester: 'powers-off',
+    ...changes,
+  });
+  expect(findings, lines.slice(-40).join('\n')).toEqual([]);
+  return {
+    acts: acts.map(({ what }) => what),
+    advice: acts.map(({ text }) => text),
+    lines,
+    missedMs,
+  };
+};
+
+const strike = (event: ClientEvent | string, target: 'holder' | 'standby') => {
+  const found = unrepairedFaults.find(({ id }) => id === event) ?? event;
+  assert(typeof found !== 'string');
+  return { steps: [{ event: found, target, afterMs: 0 }] };
+};
+
+const wait = ({ deployment }: ObedientOperator, lengthMs: number) =>
+  advance(deployment.world, lengthMs);
+
+/** The operator does not look at Baton meanwhile. */
+const waitFor = ({ deployment }: ObedientOperator, isDone: () => boolean) =>
+  advance(deployment.world, 30 * 60_000, isDone);
+
+describe.each(Object.entries(models))('%s', (_, model) => {
+  test('a holder that signs without AWS is left alone', async () => {
+    const { acts } = await obey(model, { attester: 'absent', ...strike(isolation, 'holder') });
+    expect(acts.filter((what) => what.includes('restart baton-guard'))).toEqual([]);
+  });
+
+  test("a standby's stopped client is started", () =>
+    obey(model, strike('client-stopped', 'standby')));
+
+  test("a single node's stopped client is started", () =>
+    obey(model, { nodes: 1, ...strike('client-stopped', 'holder') }));
+
+  test.each([1, 2] as const)(
+    'after a restore, the guards of %i nodes may finish a long wait',
+    (nodes) =>
+      obey(model, { nodes, policy: 'stop', timing: { leaseMs: 300_000 } }, (operator) =>
+        restoreTable(operator, () => wait(operator, 10_000)),
+      ),
+  );
+});
+
+const { cometbft, lightning, solana } = models;
+const keymanager = models['ethereum-keymanager'];
+const polkadot = models['polkadot-distinct-keys'];
+
+describe('a fenced node becomes a standby again', () => {
+  test('if its machine was switched off', async () => {
+    const { advice } = await obey(cometbft, { setup: 'auto', maxLookMs: 180_000 }, (operator) => {
+      const { hosting, holder } = operator.deployment;
+      operator.declined = /^(aws|baton node add)/;
+      hosting.setPower(holder, false);
+      return wait(operator, 300_000);
+    });
+    expect(advice).toContainEqual(expect.stringMatching(/in quarantine.*Start the machine/));
+  });
+
+  test('if its guard stops during the quarantine', () =>
+    obey(cometbft, { setup: 'auto' }, async (operator) => {
+      const { deployment } = operator;
+      const { holder, world } = deployment;
+      holder.process.freeze();
+      await waitFor(operator, () => world.lines.some((line) => line.includes('lets amber rejoin')));
+      await wait(operator, 1_000);
+      holder.process.signal('SIGKILL');
+      stopGuard(holder);
+    }));
+
+  test.each([lightning, keymanager])('if only its client has stayed masked', (model) =>
+    obey(model, {}, (operator) => {
+      const { standby } = operator.deployment;
+      assert(standby);
+      standby.nodeMasked = true;
+      return wait(operator, 60_000);
+    }),
+  );
+});
+
+test('Verify does not wait an hour for a holder that is lost after a term in place', async () => {
+  const { missedMs } = await obey(lightning, {}, async (operator) => {
+    const { deployment } = operator;
+    const { world, holder } = deployment;
+    await operator.type(`baton switchover ${validator} --in-place`);
+    await waitFor(operator, () => world.lease().phase === 'RELEASED' && holder.canSign());
+    lossForGood.begin(holder, deployment);
+  });
+  expect(missedMs).toBeLessThan(30 * 60_000);
+});
+
+test('a Solana client that is stopped while it waits for its tower is started', () =>
+  obey(solana, {}, async (operator) => {
+    const { deployment } = operator;
+    lossForGood.begin(deployment.holder, deployment);
+    await waitFor(operator, () => deployment.world.lines.some((line) => /TowerMissing/.test(line)));
+    deployment.holder.systemd.stop();
+  }));
+
+test('a drain whose move cannot get a proof leads to the repair', () =>
+  obey(cometbft, { hosting: 'unswitched', evidence: ['powered-off'] }, (operator) =>
+    complete(operator, 'baton drain amber'),
+  ));
+
+test('a retirement ends although the policy accepts no proof from the guard', async () => {
+  const { lines } = await obey(
+    solana,
+    { hosting: 'unswitched', evidence: ['attested'] },
+    async (operator) => {
+      operator.declined = /^baton node remove/;
+      await operator.planStop(() => persist(operator, `baton retire ${validator} --stop`));
+      await complete(operator, `baton undo ${validator}`);
+    },
+  );
+  expect(lines.filter((line) => line.includes('Start its guard'))).toEqual([]);
+});
+
+test.each(Object.entries(memberModels))(
+  '%s: a member is not safe to reboot while the client of the other one is stopped',
+  async (_, model) => {
+    const members = { arrangement: 'active-active', policy: 'stop', nodes: 2 } as const;
+    const { acts } = await obey(model, members, async (operator) => {
+      const [amber, birch] = operator.deployment.machines;
+      birch.systemd.stop();
+      await wait(operator, 90_000);
+      await drainMachine(operator, amber);
+    });
+    expect(acts).not.toContain('reboot (amber)');
+  },
+);
+
+describe('with distinct keys', () => {
+  test('the stash is told to set the keys of one standby only', async () => {
+    const { acts } = await obey(polkadot, { nodes: 3, ...strike(lossForGood, 'holder') });
+    expect(acts.filter((what) => what.startsWith('set new session keys'))).toHaveLength(1);
+  });
+
+  test('a standby whose keys are about to be active is not safe to reboot', async () => {
+    const { acts } = await obey(polkadot, {}, async (operator) => {
+      const { standby, network } = operator.deployment;
+      assert(standby);
+      network.setKeys?.(standby.name);
+      await wait(operator, 30_000);
+      await drainMachine(operator, standby);
+    });
+    expect(acts).not.toContain('reboot (birch)');
+  });
+
+  test('a retirement is undone while a standby signs', () =>
+    obey(polkadot, {}, async (operator) => {
+      const { deployment } = operator;
+      operator.declined = /^baton node remove/;
+      await persist(operator, `baton retire ${validator}`);
+      deployment.network.setKeys?.('birch');
+      await waitUntil(operator, () => deployment.lastSigner?.name === 'birch');
+      await complete(operator, `baton undo ${validator}`);
+    }));
+});

@@ -1,0 +1,55 @@
+import { mkdirSync, rmSync } from 'node:fs';
+import { validator } from '../../../enrolment.ts';
+import { unmask } from '../../installer.ts';
+import { parseFile } from '../../validators-file.ts';
+import type { ObedientOperator } from '../operator.ts';
+import { persist } from './persist.ts';
+import { removeNodes } from './retirement.ts';
+import type { Story } from './story.ts';
+
+const newId = 'hub-2';
+
+/** The nodes stay, except those that are lost. The last one that has signed is the holder. */
+const editFile = ({ deployment }: ObedientOperator): void => {
+  const { file, world, lastSigner, listed } = deployment;
+  const kept = listed.filter(({ destroyed }) => !destroyed);
+  const holder = kept.find((machine) => machine === lastSigner) ?? kept[0];
+  const nodes = kept.map(({ options }) => options.node);
+  Object.assign(file.validators[0], { id: newId, nodes, holder: holder?.name });
+  deployment.hasLease = false;
+  world.replaceFirst(parseFile(file));
+  // A guard's state belongs to its validator, and the simulated machines have one folder for it.
+  for (const { disk, guardFile } of kept) {
+    disk.clear();
+    const { stateDir } = guardFile.paths;
+    rmSync(stateDir, { recursive: true });
+    mkdirSync(stateDir);
+  }
+};
+
+/** docs/operations/keys.md#rename-a-validator. */
+export const rename: Story = {
+  id: 'rename',
+  fits: () => true,
+  run: (operator) =>
+    operator.planStop(async () => {
+      const { deployment, environment } = operator;
+      const { hasLease, model, network } = deployment;
+      if (!hasLease) await persist(operator, `baton gate close ${validator}`);
+      await persist(operator, `baton retire ${validator}`);
+      await removeNodes(operator);
+      editFile(operator);
+      deployment.listed.forEach(unmask);
+      await persist(operator, `baton node add --all --validator ${newId}`);
+      for (const machine of deployment.listed) {
+        if (machine.up && machine.runsOnStandby) deployment.startByHand(machine, 'start');
+      }
+      const keyFile = environment.write('key', network.keyFile ?? network.key);
+      const raw = model.kind === 'systemd' || model.hasDistinctKeys ? ' --raw' : '';
+      await persist(operator, `baton seal ${newId} --key-file ${keyFile}${raw}`);
+      const statement = `"The key was only ever on the nodes of ${validator}."`;
+      const { text } = await persist(operator, `baton apply validators.yaml --attest ${statement}`);
+      deployment.hasLease = hasLease;
+      await operator.follow(text);
+    }),
+};
