@@ -5,6 +5,7 @@ import { scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active/bugs.ts';
 import { driverNames, memberModels } from '../test/safety/sim/drivers/models.ts';
+import { sampleSeeds } from '../test/safety/sim/drivers/obedient/sample.ts';
 import { rowNames, rows, type Row } from '../test/support/life-cycle/rows.ts';
 import { networks } from '../test/system/watch/networks.ts';
 import {
@@ -193,6 +194,15 @@ export const defaultParts: readonly CiPart[] = [
     ],
   },
   {
+    name: 'advice',
+    description: `${sampleSeeds} runs of the obedient operator, which meet every set-up`,
+    needs: [],
+    inputs: simInputs,
+    jobs: [0, 1].map((half) =>
+      sim(`--obedient --seeds ${sampleSeeds / 2} --from ${1 + (half * sampleSeeds) / 2}`),
+    ),
+  },
+  {
     name: 'fuzz',
     description: '2,000 inputs for each parser',
     needs: [],
@@ -345,6 +355,13 @@ export const fullParts: readonly CiPart[] = [
         simToday(`--old-files --driver ${name} --seeds 20`),
       ),
     ],
+  },
+  {
+    name: 'advice-seeds',
+    description: "2,000 of today's seeds of the obedient operator",
+    needs: [],
+    inputs: simInputs,
+    jobs: [0, 500, 1_000, 1_500].map((offset) => simToday('--obedient --seeds 500', offset)),
   },
   {
     name: 'year',

@@ -1,4 +1,5 @@
 import type { Bug } from './bug.ts';
+import { adviceBugs } from './bugs/advice.ts';
 import { approvalBugs } from './bugs/approval.ts';
 import { batchBugs } from './bugs/batch.ts';
 import { clientBugs } from './bugs/clients.ts';
@@ -31,6 +32,7 @@ const bugsByArea = {
   functions: functionBugs,
   workflow: workflowBugs,
   liveness: livenessBugs,
+  advice: adviceBugs,
 };
 
 /** Each bug shows that the explorer or the simulator can detect a fault. */
