@@ -19,8 +19,9 @@ const maxSuspects = 3;
 
 const announcesStop =
   /\b(interrupts?|stops?) (signing|the validator)|\bmiss(es)? (about|some)|will be stopped|would stop/i;
-/** An operator knows that a new term interrupts signing, and its request says so. */
-const beginsTerm = /^baton (apply|approve|drain|failover|switchover|lower-floor)\b/;
+/** An operator knows that a new term interrupts signing, and its request says so. The last two let one begin. */
+const beginsTerm =
+  /^baton (apply|approve|drain|failover|switchover|lower-floor|resume|breaker --clear)\b/;
 
 /** A signer that reconnects misses this much. */
 const getToleranceMs = ({ model }: ObedientPlan): number => Math.max(10_000, 2 * model.dutyMs);

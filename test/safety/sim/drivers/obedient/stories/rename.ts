@@ -27,6 +27,16 @@ const editFile = ({ deployment }: ObedientOperator): void => {
   }
 };
 
+/** With distinct keys, the stash may have chosen another node meanwhile. That one is the holder. */
+const stopOldSigner = ({ deployment }: ObedientOperator): void => {
+  const { listed, lastSigner, file, world } = deployment;
+  const signer = listed.find((machine) => machine === lastSigner && machine.canSign());
+  if (!signer) return;
+  signer.systemd.stop();
+  file.validators[0]['holder'] = signer.name;
+  world.checker.publish(signer.id, 1);
+};
+
 /** docs/operations/keys.md#rename-a-validator. */
 export const rename: Story = {
   id: 'rename',
@@ -48,7 +58,10 @@ export const rename: Story = {
       const raw = model.kind === 'systemd' || model.hasDistinctKeys ? ' --raw' : '';
       await persist(operator, `baton seal ${newId} --key-file ${keyFile}${raw}`);
       const statement = `"The key was only ever on the nodes of ${validator}."`;
-      const { text } = await persist(operator, `baton apply validators.yaml --attest ${statement}`);
+      const { text } = await persist(operator, () => {
+        stopOldSigner(operator);
+        return `baton apply validators.yaml --attest ${statement}`;
+      });
       deployment.hasLease = hasLease;
       await operator.follow(text);
     }),
