@@ -77,7 +77,8 @@ const checkStandbySettings = (
   { name, current }: NodeView & { readonly current: NodeReport },
 ): NodeFinding | null => {
   const differences = config ? listDifferentSettings(config, current.build) : [];
-  if (differences.length === 0) return null;
+  // A restart of its guard would stop a standby that signs with distinct keys.
+  if (differences.length === 0 || reportsDistress(current, 'KeysActive')) return null;
   const reason = describeDifferentSettings(validator, differences, current.build);
   const text = `${name} is not ready for a switchover: ${reason}.`;
   return { code: 'SettingsDiffer', text, command: `baton doctor ${validator}` };

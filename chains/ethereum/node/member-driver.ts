@@ -160,7 +160,8 @@ export class EthereumMemberDriver implements MemberDriver {
     return this.#host.health(
       {
         isActivated: isMember && this.#isGateOpen,
-        fault: this.#fault ?? this.#keeper?.distress ?? null,
+        // Only the next claim ends a fault, and a client that is down makes none.
+        fault: this.#keeper?.distress ?? this.#fault,
         notice: this.#keeper?.pendingRestart,
       },
       signal,

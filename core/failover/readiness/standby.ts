@@ -138,8 +138,10 @@ const checkHealth = (facts: NodeFacts, node: NodeId, move: MoveKind): StandbyPre
     setting === 'onControlPlaneLoss' ||
     isNamedByTerm(enrolledBuild, setting) ||
     (facts.hasPendingKeys === true && isKeySetting(setting));
+  // With distinct keys it may sign already, and correcting its file would interrupt that.
+  const canWait = move.isPlanned && !isRenewal && !reportsDistress(report, 'KeysActive');
   const differences = listDifferentSettings(config, report.build).filter(
-    (setting) => (move.isPlanned && !isRenewal) || !canSignDespite(setting),
+    (setting) => canWait || !canSignDespite(setting),
   );
   const misconfigured =
     differences.length === 0

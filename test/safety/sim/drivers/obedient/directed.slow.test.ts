@@ -161,7 +161,31 @@ test.each(Object.entries(memberModels))(
   },
 );
 
+test("a member's failed claim does not hide that its client was stopped", () =>
+  obey(
+    memberModels['ethereum-active-active'],
+    { arrangement: 'active-active', policy: 'stop' },
+    async (operator) => {
+      const { deployment } = operator;
+      const { world, machines } = deployment;
+      world.takeAway('dynamo', 30_000, 'errors');
+      await wait(operator, 25_000);
+      for (const { systemd } of machines) systemd.stop();
+    },
+  ));
+
 describe('with distinct keys', () => {
+  test('a standby that signs becomes the holder although its file is out of date', async () => {
+    const { acts } = await obey(polkadot, { policy: 'stop' }, async (operator) => {
+      const { file, network } = operator.deployment;
+      Object.assign(file.validators[0]['policy'] as object, { onControlPlaneLoss: 'hold' });
+      operator.declined = /^baton node add/;
+      await operator.type('baton apply validators.yaml');
+      await wait(operator, (network.setKeys?.('birch') ?? 0) + 60_000);
+    });
+    expect(acts).not.toContain("correct the guard's file (birch)");
+  });
+
   test('the stash is told to set the keys of one standby only', async () => {
     const { acts } = await obey(polkadot, { nodes: 3, ...strike(lossForGood, 'holder') });
     expect(acts.filter((what) => what.startsWith('set new session keys'))).toHaveLength(1);

@@ -165,6 +165,17 @@ export const repairs: readonly Repair[] = [
     editsFile: true,
   },
   {
+    id: "correct the guard's file",
+    pattern:
+      /(?<node>\w+) is not ready[\w ]*: its guard's file differs .* in onControlPlaneLoss \(correct/,
+    applies: ({ up }) => up,
+    run: (machine, { config }) => {
+      const { onControlPlaneLoss } = config.policy;
+      machine.guardFile = { ...machine.guardFile, onControlPlaneLoss };
+      restartGuard(machine);
+    },
+  },
+  {
     id: 'list the peers',
     pattern: /"peers" in the guards' files|in peers\.nodes/,
     applies: () => true,
