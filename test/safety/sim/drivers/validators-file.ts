@@ -48,14 +48,18 @@ export const findSpareEntry = (plan: FileSettings): NodeConfig | undefined =>
   plan.hasSpare ? listEntries(plan)[countNodes(plan)] : undefined;
 
 /** Outside EC2 the policy accepts an attestation, with or without a switch. */
-const listEvidence = ({ evidence, hosting }: FileSettings): readonly string[] | undefined => {
+const listEvidence = (
+  { evidence, hosting }: FileSettings,
+  chain: Network['chain'],
+): readonly string[] | undefined => {
   if (evidence || hosting === 'ec2') return evidence;
   const byPower = hosting === 'unswitched' ? [] : ['powered-off'];
-  return ['relinquished', 'stopped', ...byPower, 'attested'];
+  const byGuard = chain['mode'] === 'insert-key' ? [] : ['relinquished'];
+  return [...byGuard, 'stopped', ...byPower, 'attested'];
 };
 
-const buildEvidenceFields = (plan: FileSettings): object => {
-  const evidence = listEvidence(plan);
+const buildEvidenceFields = (plan: FileSettings, chain: Network['chain']): object => {
+  const evidence = listEvidence(plan, chain);
   if (!evidence) return {};
   const stated = Object.entries(assumptions).filter(([kind]) => evidence.includes(kind));
   return { evidence, assumptions: Object.fromEntries(stated) };
@@ -69,7 +73,7 @@ export const buildFile = (plan: FileSettings, chain: Network['chain']): Validato
     nodes: listEntries(plan).slice(0, countNodes(plan)),
     policy: {
       ...model.policy,
-      ...buildEvidenceFields(plan),
+      ...buildEvidenceFields(plan, chain),
       mode: setup === 'auto' ? 'auto' : 'approve',
       approvers: ['role/approver'],
       ...(approvalMs && { approvalMs }),

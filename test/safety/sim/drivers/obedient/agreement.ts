@@ -54,12 +54,12 @@ const listOmissions = ({ obstacles = [], health }: Status, rows: readonly Row[])
   );
 };
 
-/** The status keeps a request for approval to itself, and the doctor is what it advises most. */
+/** The status keeps a request for approval to itself. The doctor and `explain` repair nothing. */
 const listOtherAdvice = (status: Status, rows: readonly Row[]): string[] => {
   const commands = status.remarks.flatMap(({ command }) => command ?? []);
   const omitted = commands.filter(
     (command) =>
-      !/^baton (doctor|approve|attest) /.test(command) &&
+      !/^baton (doctor|approve|attest|explain) /.test(command) &&
       !rows.some(({ next }) => next?.includes(command)),
   );
   // During a pause or after a restore, the status gives no advice on a silent guard.

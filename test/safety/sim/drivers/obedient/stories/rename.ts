@@ -15,6 +15,12 @@ const editFile = ({ deployment }: ObedientOperator): void => {
   const kept = listed.filter(({ destroyed }) => !destroyed);
   const holder = kept.find((machine) => machine === lastSigner) ?? kept[0];
   const nodes = kept.map(({ options }) => options.node);
+  const policy = file.validators[0]['policy'] as { onControlPlaneLoss: string };
+  // Baton refuses this policy with one node.
+  if (holder && kept.length === 1 && policy.onControlPlaneLoss === 'ask') {
+    policy.onControlPlaneLoss = 'stop';
+    holder.guardFile = { ...holder.guardFile, peers: undefined };
+  }
   Object.assign(file.validators[0], { id: newId, nodes, holder: holder?.name });
   deployment.hasLease = false;
   world.replaceFirst(parseFile(file));
