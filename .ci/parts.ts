@@ -108,6 +108,7 @@ const clientNeeds: Readonly<Record<Row['chain'], readonly CiNeed[]>> = {
 };
 
 const simInputs = [files('test/safety/sim/run.ts'), productData];
+const adviceInputs = [...simInputs, files('test/safety/sim/drivers/obedient/run.ts')];
 const testInputs = (...projects: string[]): FileSet[] => [
   ...testsOf(...projects),
   product,
@@ -197,7 +198,7 @@ export const defaultParts: readonly CiPart[] = [
     name: 'advice',
     description: `${sampleSeeds} runs of the obedient operator, which meet every set-up`,
     needs: [],
-    inputs: simInputs,
+    inputs: adviceInputs,
     jobs: [0, 1].map((half) =>
       sim(`--obedient --seeds ${sampleSeeds / 2} --from ${1 + (half * sampleSeeds) / 2}`),
     ),
@@ -360,7 +361,7 @@ export const fullParts: readonly CiPart[] = [
     name: 'advice-seeds',
     description: "2,000 of today's seeds of the obedient operator",
     needs: [],
-    inputs: simInputs,
+    inputs: adviceInputs,
     jobs: [0, 500, 1_000, 1_500].map((offset) => simToday('--obedient --seeds 500', offset)),
   },
   {

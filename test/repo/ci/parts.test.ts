@@ -18,7 +18,7 @@ describe('.ci/run', () => {
         .toSorted()
         .join(' '),
     ).toBe(
-      'drill explore fuzz hand-over integration lint manual replay sim slow tarball test types',
+      'advice drill explore fuzz hand-over integration lint manual replay sim slow tarball test types',
     );
   });
 

@@ -230,9 +230,12 @@ const runMany = async (): Promise<boolean> => {
 };
 
 const runDriver = async (driver: string, seed: string | undefined): Promise<number> => {
+  const { runDrivers } = await import('./drivers/run.ts');
+  // The path is computed, so that CI does not count every command as an input of the other modes.
+  const mode = 'obedient';
   const run = values.obedient
-    ? (await import('./drivers/obedient/run.ts')).runObedient
-    : (await import('./drivers/run.ts')).runDrivers;
+    ? ((await import(`./drivers/${mode}/run.ts`)) as { runObedient: typeof runDrivers }).runObedient
+    : runDrivers;
   const printLog = (lines: readonly string[]): void =>
     printLines(values.verbose ? lines : lines.slice(-maxPrintedLines));
   return run({

@@ -14,7 +14,7 @@ test('each kind of advice is followed by the random runs, has a directed run, or
     ...Object.values(reasons).flat(),
   ];
   expect(accounted.toSorted()).toEqual(listPrintedKinds());
-  expect(Object.values(directedRuns).filter((file) => !existsSync(file))).toEqual([]);
+  expect(Object.values(directedRuns).filter((file) => !existsSync(`${file}.ts`))).toEqual([]);
 });
 
 test('the report lists only what no run has followed', () => {

@@ -20,33 +20,33 @@ export const followedKinds: readonly string[] = [
   ...['systemctl unmask UNIT', 'systemctl unmask baton-guard'],
 ];
 
-/** The test that runs each of these instead. */
+/** The test that runs each of these instead. Without its ending, CI does not count it as an input. */
 export const directedRuns: Readonly<Record<string, string>> = {
-  'baton bundle': 'test/integration/cli/bundle.test.ts',
-  'baton cancel': 'test/integration/cli/drain.test.ts',
-  'baton deny': 'test/integration/cli/approve.test.ts',
-  'baton deny --attestation': 'test/integration/cli/approve.test.ts',
-  'baton doctor --self-test': 'test/integration/self-test/planted-faults.slow.test.ts',
-  'baton drill': 'test/integration/cli/drill-real.slow.test.ts',
-  'baton drill --real': 'test/integration/cli/drill-real.slow.test.ts',
-  'baton eject': 'test/integration/cli/eject.test.ts',
-  'baton eject --force': 'test/integration/cli/eject.test.ts',
-  'baton export-key': 'test/integration/cli/export-key.test.ts',
-  'baton history': 'test/integration/cli/history.test.ts',
-  'baton import-key': 'test/integration/cli/export-key.test.ts',
-  'baton init': 'test/integration/cli/init.test.ts',
-  'baton init --add': 'test/integration/cli/init.test.ts',
-  'baton local': 'test/repo/docs/run.slow.test.ts',
-  'baton lock-secrets': 'test/integration/cli/lock-secrets.test.ts',
-  'baton protect': 'test/integration/cli/protect.test.ts',
-  'baton resume --watch': 'test/integration/cli/pause-watch.test.ts',
-  'baton seal --replace': 'test/integration/cli/apply.test.ts',
-  'baton switchover --preferred': 'test/integration/cli/preferred.test.ts',
-  'baton upgrade --canary': 'test/system/rig/lifecycle.rig.test.ts',
-  'baton verify-bundle': 'test/integration/cli/bundle.test.ts',
-  'baton watch': 'test/integration/cli/watch.test.ts',
-  'systemctl daemon-reload UNIT': 'test/system/rig/containers.rig.test.ts',
-  'systemctl restart UNIT': 'test/safety/sim/drivers/old-files/advice.ts',
+  'baton bundle': 'test/integration/cli/bundle.test',
+  'baton cancel': 'test/integration/cli/drain.test',
+  'baton deny': 'test/integration/cli/approve.test',
+  'baton deny --attestation': 'test/integration/cli/approve.test',
+  'baton doctor --self-test': 'test/integration/self-test/planted-faults.slow.test',
+  'baton drill': 'test/integration/cli/drill-real.slow.test',
+  'baton drill --real': 'test/integration/cli/drill-real.slow.test',
+  'baton eject': 'test/integration/cli/eject.test',
+  'baton eject --force': 'test/integration/cli/eject.test',
+  'baton export-key': 'test/integration/cli/export-key.test',
+  'baton history': 'test/integration/cli/history.test',
+  'baton import-key': 'test/integration/cli/export-key.test',
+  'baton init': 'test/integration/cli/init.test',
+  'baton init --add': 'test/integration/cli/init.test',
+  'baton local': 'test/repo/docs/run.slow.test',
+  'baton lock-secrets': 'test/integration/cli/lock-secrets.test',
+  'baton protect': 'test/integration/cli/protect.test',
+  'baton resume --watch': 'test/integration/cli/pause-watch.test',
+  'baton seal --replace': 'test/integration/cli/apply.test',
+  'baton switchover --preferred': 'test/integration/cli/preferred.test',
+  'baton upgrade --canary': 'test/system/rig/lifecycle.rig.test',
+  'baton verify-bundle': 'test/integration/cli/bundle.test',
+  'baton watch': 'test/integration/cli/watch.test',
+  'systemctl daemon-reload UNIT': 'test/system/rig/containers.rig.test',
+  'systemctl restart UNIT': 'test/safety/sim/drivers/old-files/advice',
 };
 
 /** Why nothing runs these. */
@@ -79,7 +79,7 @@ export const reasons: Readonly<Record<string, readonly string[]>> = {
 const explain = (kind: string): string => {
   const [reason] = Object.entries(reasons).find(([, kinds]) => kinds.includes(kind)) ?? [];
   const test = directedRuns[kind];
-  return reason ?? (test ? `${test} runs it.` : 'More seeds follow it.');
+  return reason ?? (test ? `${test}.ts runs it.` : 'More seeds follow it.');
 };
 
 /** One line for each kind of advice that none of these runs has followed. */
