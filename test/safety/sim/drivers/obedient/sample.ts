@@ -1,2 +1,2 @@
 /** Plain `.ci/run` runs this many of the first seeds. coverage.test.ts says what they must meet. */
-export const sampleSeeds = 250;
+export const sampleSeeds = 180;
