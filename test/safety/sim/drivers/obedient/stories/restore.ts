@@ -15,7 +15,8 @@ export const restoreTable = async (
   const { deployment } = operator;
   const { world } = deployment;
   const { random, table } = world;
-  const [backup, backupMs] = [table.copy(), deployment.nowMs];
+  const backup = table.copy();
+  const backupMs = deployment.nowMs;
   await afterBackup();
   await operator.planStop(async () => {
     const listRunning = () => deployment.listed.filter(({ up }) => up);
