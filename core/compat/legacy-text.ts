@@ -39,6 +39,10 @@ export const hasDistressTrait = (report: Report, trait: DistressTrait): boolean 
 export const reportsNodeFault = (report: NonNullable<Report>): boolean =>
   report.distress !== null && !hasDistressTrait(report, 'faultless');
 
+/** Whether an active-active member would keep its validator signing without the others. */
+export const reportsWorkingMember = (report: NodeReport | undefined): boolean =>
+  report?.signing === true && report.synced && !reportsNodeFault(report);
+
 /** Before a hand-over, this code follows that of the key inventory. */
 export const reportsCannotSign = (report: Report): boolean =>
   /^(\w+: )?CannotSign:/.test(report?.distress ?? '');

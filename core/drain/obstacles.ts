@@ -1,4 +1,4 @@
-import { reportsDistress, reportsNodeFault } from '../compat/legacy-text.ts';
+import { reportsDistress, reportsWorkingMember } from '../compat/legacy-text.ts';
 import { nodeName } from '../config/config.ts';
 import {
   blockedMoveCodes,
@@ -91,9 +91,7 @@ export const listReadyPeers = (
   config.nodes
     .map(({ id }) => id)
     .filter((id) => !isOn(drain, id) && excluded[id] === undefined && !silent.includes(id))
-    .filter(
-      (id) => reports[id]?.signing === true && reports[id].synced && !reportsNodeFault(reports[id]),
-    );
+    .filter((id) => reportsWorkingMember(reports[id]));
 
 const checkMember = (tenant: Tenant, scope: Scope): ObstacleCause | null => {
   if (listReadyPeers(tenant, scope).length > 0) return null;

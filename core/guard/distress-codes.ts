@@ -7,6 +7,8 @@ export type DistressTrait =
   | 'planned'
   /** A new holder reports it while it waits for the chain, an operator or its client. */
   | 'waiting'
+  /** The wait ends only while the client runs. */
+  | 'awaitsClient'
   /** The client is stopped, or on its way back. */
   | 'restarting'
   /** A first holder reports it until its client is ready. */
@@ -96,7 +98,7 @@ const traitsByCode = {
 
   // Solana.
   /** The holder waits until the chain has passed every vote that it may lack. */
-  TowerMissing: ['waiting', 'restarting', 'loading'],
+  TowerMissing: ['waiting', 'awaitsClient', 'restarting', 'loading'],
   AdminCallFailed: [],
   IdentityLost: [],
   IdentityUnasked: ['risksTwoSigners'],

@@ -44,8 +44,8 @@ export const toDistress = (error: unknown): Distress =>
 export const pickDistress = (own: Distress | null, health: Distress | null): Distress | null => {
   const traits = health ? listDistressTraits(health.code) : [];
   const mayBeInOrder = traits.includes('faultless') || traits.includes('waiting');
-  // A wait for the client to catch up never ends once somebody has stopped it.
-  const waitsInVain = own?.code === 'TowerMissing' && health?.kind === 'interrupted';
+  const awaitsClient = own !== null && listDistressTraits(own.code).includes('awaitsClient');
+  const waitsInVain = awaitsClient && health?.kind === 'interrupted';
   const comesFirst = waitsInVain || (traits.includes('risksTwoSigners') && !mayBeInOrder);
   return comesFirst ? health : (own ?? health);
 };

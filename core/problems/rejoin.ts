@@ -56,7 +56,7 @@ export const describeQuarantine = (snapshot: ValidatorSnapshot, node: NodeId): R
   const text = `${name} is in quarantine: ${obstacle}.`;
   const isExpected = progress?.needsOperator === false && !pause && !frozen;
   // A node that works, but on which the rejoin document cannot run, would stay there for good.
-  const isStuck = progress?.hasFailedStart === true && explainUnfit(snapshot, node) === null;
+  const isStuck = progress?.isStarted === false && explainUnfit(snapshot, node) === null;
   if (isExpected && !isStuck) {
     const advice =
       progress.obstacle === undefined ? null : adviseOnSilence(snapshot, node, progress);

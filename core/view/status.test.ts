@@ -289,7 +289,7 @@ describe('the cause is shown', () => {
       listTexts({
         quarantined: [birch],
         rejoins: {
-          [birch]: { obstacle: 'it is powered off', needsOperator: false, hasFailedStart: true },
+          [birch]: { obstacle: 'it is powered off', needsOperator: false, isStarted: false },
         },
       }),
     ).toEqual(wording('birch', 'it is powered off'));

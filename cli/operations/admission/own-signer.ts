@@ -6,8 +6,10 @@ import {
 import { getChain, getDutyNumbering } from '../../../chains/registries/chains.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getQueryMs } from '../../../core/config/vantage.ts';
-import { reportsDistress } from '../../../core/compat/legacy-text.ts';
-import { hasDistinctKeys } from '../../../core/failover/readiness/distinct-keys.ts';
+import {
+  hasDistinctKeys,
+  isStandbySigning,
+} from '../../../core/failover/readiness/distinct-keys.ts';
 import type { Evidence } from '../../../core/safety/evidence.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
@@ -95,6 +97,21 @@ const isClientSigning = async (
   return head !== null && head - height <= policy.maxLag;
 };
 
+/** New reports of the nodes that may be signing. With distinct keys, the stash may choose a standby. */
+const readSignerReports = async (
+  context: Context,
+  config: ValidatorConfig,
+  holder: NodeId | undefined,
+): Promise<Record<NodeId, NodeReport | undefined>> => {
+  let nodes = config.nodes.map(({ id }) => id);
+  if (!hasDistinctKeys(config)) {
+    if (!holder || !(await context.records.readReport(config.id, holder))?.signing) return {};
+    nodes = [holder];
+  }
+  const reports = await readLiveReports(context, config.id, nodes);
+  return Object.fromEntries(reports.map((report) => [report.node, report]));
+};
+
 /** Whether the last duty of the holder, or of the arbiter, accounts for the chain's signatures. */
 export const explainsSignatures = async (
   context: Context,
@@ -116,16 +133,11 @@ export const explainsSignatures = async (
       lastSigned === null && arbiter.hasClaims && missedLatestDuties(context, config, seen.height)
     );
   }
-  if (hasDistinctKeys(config)) {
-    const nodes = config.nodes.map(({ id }) => id);
-    // The stash may have chosen a standby, whose keys no other node has.
-    const reports = await readLiveReports(context, config.id, nodes);
-    if (reports.some((report) => reportsDistress(report, 'KeysActive'))) return true;
-  }
   const { holder, watermark: start } = (await context.lease.read(config.id)) ?? {};
-  if (!holder || !(await context.records.readReport(config.id, holder))?.signing) return false;
-  const [report] = await readLiveReports(context, config.id, [holder]);
-  if (!report?.signing) return false;
+  const reports = await readSignerReports(context, config, holder);
+  if (isStandbySigning(reports)) return true;
+  const report = holder && reports[holder];
+  if (!holder || !report?.signing) return false;
   const lastDuty = getChain(config).guardSigns(config.chain)
     ? await requestLastDuty(context, config, holder)
     : undefined;

@@ -1,3 +1,4 @@
+import { reportsWorkingMember } from '../../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { getGuardLiveness } from '../../../core/guard/report-age.ts';
 import { buildNodeViews, type NodeView } from '../../../core/problems/nodes.ts';
@@ -39,8 +40,7 @@ export const readMembersView = async (
 };
 
 const signsNow = ({ nodes, reports, atMs }: MembersView, { id, member }: Membership): boolean => {
-  const report = reports[id];
-  if (!report?.signing || !report.synced || report.distress !== null) return false;
+  if (!reportsWorkingMember(reports[id])) return false;
   const guard = nodes.find((node) => node.id === id)?.guard;
   // Until a survey has seen a new member's report, the age of its membership bounds that report's.
   const age = { minMs: 0, maxMs: atMs - member.atMs };

@@ -105,9 +105,11 @@ const compareCandidates = (
   const isFaulty = (node: NodeId): number => Number(findObservedFault(input, node) !== null);
   const facts = { ...input, lease };
   // The holder of a planned move is presumed to respond, and its last check makes sure.
-  const isPassedOver = (node: NodeId): number =>
-    Number(request.kind === 'failover' && missesLapse(facts, node));
-  const byLapse = (a: NodeId, b: NodeId): number => isPassedOver(a) - isPassedOver(b);
+  const passedOver = config.nodes
+    .map(({ id }) => id)
+    .filter((node) => request.kind === 'failover' && missesLapse(facts, node));
+  const byLapse = (a: NodeId, b: NodeId): number =>
+    Number(passedOver.includes(a)) - Number(passedOver.includes(b));
   // Without a power switch, a move that lacks the lapse cannot finish by itself.
   const needsLapse = getLossProof(facts, lease.holder) === 'lapsed';
   return (a, b) =>

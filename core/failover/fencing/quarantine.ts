@@ -135,10 +135,8 @@ export interface RejoinProgress {
   /** Why Rejoin last left it in quarantine. Undefined before the first attempt. */
   readonly obstacle: string | undefined;
   readonly needsOperator: boolean;
-  /** Rejoin has tried to start its units, and could not. */
-  readonly hasFailedStart: boolean;
-  /** Rejoin has started its units, and does not start them again. */
-  readonly isStarted: boolean;
+  /** Whether Rejoin could start its units, which it does only once. Undefined before it has tried. */
+  readonly isStarted: boolean | undefined;
 }
 
 export const getRejoinProgress = (
@@ -150,7 +148,6 @@ export const getRejoinProgress = (
   return {
     obstacle: attempt?.obstacle,
     needsOperator: explainNeedsOperator(record, getCurrentFault(notes, report), false) !== null,
-    hasFailedStart: attempt?.isStarted === false,
-    isStarted: attempt?.isStarted === true,
+    isStarted: attempt?.isStarted,
   };
 };
