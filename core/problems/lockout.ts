@@ -126,9 +126,10 @@ const findObstacle = (snapshot: ValidatorSnapshot, nodes: readonly NodeView[]): 
   if (!lease || !holder || lease.claim === endClaim) return null;
   if (isMidMove(lease)) {
     const text = `${lease.claim} left term ${lease.term} in ${lease.phase}, which keeps every gate closed.`;
+    if (unproven) return unproven;
     if (nodes.some(({ guard }) => guard !== 'silent')) return { text };
     // With no standby left, the move can end only on the holder.
-    return unproven ?? { text, lastResort: adviseStartingGuard(snapshot, holder) };
+    return { text, lastResort: adviseStartingGuard(snapshot, holder) };
   }
   if (hasGivenUp(reports[holder.id], lease)) {
     const text = `The guard of ${holder.name} has given up term ${lease.term}, and never signs in it again.`;
