@@ -76,7 +76,7 @@ export const describeCost = (entry: GuardEntry, standing: Standing): string[] =>
   const label = entryLabel(entry);
   const cost = getChain(config).guardSigns(config.chain)
     ? 'which pauses its signing for a few seconds'
-    : 'and its client may restart too';
+    : 'and its client may restart too, which interrupts signing';
   return [
     ...(standing.report?.signing
       ? [

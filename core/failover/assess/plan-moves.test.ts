@@ -133,7 +133,7 @@ describe('a drain', () => {
         node: amber,
         code: 'NoStandby',
         message,
-        next: wording('baton node add --all'),
+        next: wording('baton node add NODE'),
       },
     ]);
   });

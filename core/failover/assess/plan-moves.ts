@@ -160,7 +160,7 @@ const refuseNoStandby = ({ goal, getMachine }: Planner, { id }: ValidatorConfig)
       to === undefined
         ? `${id} has no node on another machine.`
         : `${id} has no standby on ${getMachine(to)?.name ?? to}.`,
-    next: 'Add a node to validators.yaml, then: baton node add --all',
+    next: 'Add a node to validators.yaml, then: baton node add NODE && baton apply validators.yaml',
   };
 };
 
