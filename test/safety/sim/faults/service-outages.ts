@@ -21,7 +21,7 @@ const brownoutFaults: readonly OutageFault[] = ['drop', 'refuse', 'throttle', 'l
 
 interface Outage {
   readonly service: ServiceName;
-  readonly kind: OutageKind;
+  kind: OutageKind;
   readonly untilMs: number;
 }
 
@@ -42,6 +42,11 @@ export class ServiceOutages {
     return () => {
       this.#outages = this.#outages.filter((other) => other !== outage);
     };
+  }
+
+  /** From now on, they fail every request. */
+  completeBrownouts(): void {
+    for (const outage of this.#outages) if (outage.kind === 'brownout') outage.kind = 'errors';
   }
 
   endAll(): void {

@@ -81,9 +81,11 @@ class Channels implements Network {
   serve({ url }: Request, vantage = ''): Response {
     if (url === '/rest/chaininfo.json') return json({ blocks: this.#head });
     if (url !== '/v1/getinfo') return { status: 404, text: '' };
-    const isReached =
-      !this.brokenProxies.has(vantage) && this.#sites.some(({ process }) => process.isServing);
-    return isReached ? json({ block_height: this.#head }) : { status: 502, text: '' };
+    const serving = this.#sites.find(({ process }) => process.isServing);
+    if (!serving || this.brokenProxies.has(vantage)) return { status: 502, text: '' };
+    // It works from its start, which a vantage may see before the next tick.
+    if (serving.process.stage === 'running') serving.onSigned(true);
+    return json({ block_height: this.#head });
   }
 
   countConflicts(): number {

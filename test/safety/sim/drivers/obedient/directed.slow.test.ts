@@ -13,6 +13,7 @@ import { lossForGood, unrepairedFaults, type ObedientPlan } from './plan.ts';
 import { simulateObedience } from './rules.ts';
 import { drainMachine } from './stories/machines.ts';
 import { complete, persist, waitUntil } from './stories/persist.ts';
+import { rename } from './stories/rename.ts';
 import { restoreTable } from './stories/restore.ts';
 
 /** Situations in which the random runs have met advice that did harm, or led nowhere. */
@@ -173,6 +174,61 @@ test("a member's failed claim does not hide that its client was stopped", () =>
       for (const { systemd } of machines) systemd.stop();
     },
   ));
+
+test('a drain without a standby advises nothing that restarts the holder', async () => {
+  const { acts } = await obey(models.near, { nodes: 1, policy: 'stop' }, async (operator) => {
+    const { file, holder } = operator.deployment;
+    Object.assign(file.validators[0]['policy'] as object, { onControlPlaneLoss: 'hold' });
+    operator.declined = /^baton node add --all --validator/;
+    await operator.type('baton apply validators.yaml');
+    await drainMachine(operator, holder);
+  });
+  expect(acts.filter((what) => what.startsWith('baton node add'))).toEqual([]);
+});
+
+test.each(['solana', 'cometbft'] as const)(
+  '%s: a table from the middle of a move is restored, and the old holder cannot report in it',
+  (name) =>
+    obey(
+      models[name],
+      { hosting: 'unswitched', policy: 'hold', evidence: ['stopped', 'attested'] },
+      async (operator) => {
+        const { deployment } = operator;
+        const { world, holder, hosting } = deployment;
+        hosting.setPower(holder, false);
+        await waitFor(operator, () => world.lease().phase === 'FENCING');
+        await restoreTable(operator, async () => {
+          await waitFor(operator, () => world.lease().phase === 'HELD');
+          await waitFor(operator, () => holder.guard !== null);
+          await wait(operator, 120_000);
+        });
+      },
+    ),
+);
+
+describe('a validator is renamed', () => {
+  test('although only an attestation can end its lease', () =>
+    obey(
+      models['polkadot-insert-key'],
+      { nodes: 1, evidence: ['powered-off', 'attested'] },
+      rename.run,
+    ));
+
+  test('although one of its two members is lost', () =>
+    obey(
+      memberModels['cometbft-active-active'],
+      {
+        arrangement: 'active-active',
+        policy: 'stop',
+        ...rename.needs,
+        ...strike(lossForGood, 'standby'),
+      },
+      async (operator) => {
+        await wait(operator, 60_000);
+        await rename.run(operator);
+      },
+    ));
+});
 
 describe('with distinct keys', () => {
   test('a standby that signs becomes the holder although its file is out of date', async () => {

@@ -7,7 +7,8 @@ import type { ObedientPlan } from './plan.ts';
 /**
  * Finds advice that has stopped a validator which would have gone on signing. If duties are missed
  * soon after an act, the run is repeated twice up to that act, once with it and once without. From
- * there on the operator does nothing, and no further fault begins.
+ * there on the operator does nothing, and no further fault begins. A brownout becomes a full outage,
+ * because any request of the act would change which of the later ones fail.
  */
 
 const sampleMs = 1_000;
@@ -85,6 +86,7 @@ const runControl = (plan: ObedientPlan, obey: Obey, control: Control): Promise<n
       beforeAct: async (act) => {
         if (operator.acts.length < control.index) return;
         operator.isSpared = true;
+        world.wire.outages.completeBrownouts();
         if (!control.takesAct || missedMs !== undefined) await measure(act);
       },
       afterAct: async (act) => {
@@ -105,7 +107,8 @@ export const findHarmfulAct = async (
   const toleranceMs = getToleranceMs(plan);
   const suspects = acts.flatMap((act, index) => {
     if (act.isPlannedStop || !signing.wasSteady(act, plan.model.dutyMs)) return [];
-    const isAnnounced = beginsTerm.test(act.what) || announcesStop.test(act.text);
+    const isAnnounced =
+      act.isMovePlanned || beginsTerm.test(act.what) || announcesStop.test(act.text);
     const afterMs = isAnnounced ? announcedMs : 0;
     const hasMissed = (fromMs: number): boolean =>
       signing.countMissedMs(fromMs, fromMs + effectMs) > toleranceMs;

@@ -126,6 +126,12 @@ export const repairs: readonly Repair[] = [
     replacesCommand: true,
   },
   {
+    id: 'turn the machine off',
+    pattern: /\bMake sure that it is off, or that the fence command succeeded\b/,
+    applies: ({ up }) => up,
+    run: (machine, { hosting }) => hosting.setPower(machine, false),
+  },
+  {
     id: 'start the guard',
     pattern: /\bStart its guard\b/,
     applies: ({ up, guard }) => up && guard === null,
@@ -188,7 +194,8 @@ export const repairs: readonly Repair[] = [
     // A standby lacks the active keys by design, so that is advice only for a move.
     applies: ({ up }, deployment, text) =>
       up &&
-      (text.includes('CandidateNotReady') || deployment.findProblem()?.code === 'NobodySigns'),
+      (/CandidateNotReady|No node can take/.test(text) ||
+        deployment.findProblem()?.code === 'NobodySigns'),
     run: ({ name }, { network }) => network.setKeys?.(name),
   },
 ];

@@ -29,6 +29,8 @@ export interface Act {
   /** When Baton printed the advice. */
   readonly advisedMs: number;
   readonly isPlannedStop: boolean;
+  /** A switchover that an operator has requested is running, and the act may let it go on. */
+  readonly isMovePlanned: boolean;
 }
 
 /** Hears of each act. It may throw, to end the run. */
@@ -145,6 +147,9 @@ export class ObedientOperator extends ChangingOperator {
       const { json, exitCode } = await typeCommand(deployment, line);
       return exitCode ? undefined : (json as T | undefined);
     };
+    const countStarts = (): number =>
+      deployment.machines.reduce((sum, { process }) => sum + process.starts, 0);
+    const starts = countStarts();
     const before = await readJson<StatusJson>(`baton status ${id}`);
     const typed = await this.#typeAdvised(command);
     if (!before || !typed.json) return typed;
@@ -155,7 +160,8 @@ export class ObedientOperator extends ChangingOperator {
     const list = (status: StatusJson): string[] =>
       listContradictions(status, typed.json as DoctorJson, explained);
     const lasting = after && list(before).find((found) => list(after).includes(found));
-    if (lasting) this.report('Contradiction', lasting);
+    // A client that keeps crashing is down before and after, and may be up in between.
+    if (lasting && countStarts() === starts) this.report('Contradiction', lasting);
     return typed;
   }
 
@@ -176,7 +182,10 @@ export class ObedientOperator extends ChangingOperator {
     const { nowMs: atMs, world } = this.deployment;
     const waitMs = isWarning.test(text) ? Infinity : patienceMs;
     if (this.acts.some((act) => act.what === what && atMs - act.atMs < waitMs)) return null;
-    const act = { what, text, atMs, advisedMs, isPlannedStop: this.#isStopPlanned };
+    const isMovePlanned = [...world.states.executions.values()].some(
+      ({ status, input }) => status === 'RUNNING' && input.includes('"kind":"switchover"'),
+    );
+    const act = { what, text, atMs, advisedMs, isPlannedStop: this.#isStopPlanned, isMovePlanned };
     await this.observer?.beforeAct(act);
     this.acts.push(act);
     world.log(`ACT ${this.acts.length}: ${what}`);

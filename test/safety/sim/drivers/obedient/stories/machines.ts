@@ -133,8 +133,10 @@ const replaceMachine: Story = {
   run: async (operator) => {
     const { deployment } = operator;
     const old = findLost(deployment) ?? pickMachine(deployment);
-    const { name } = await addSpare(operator);
-    if (!old.destroyed) await complete(operator, `baton drain ${old.name} --to ${name}`);
+    const added = await addSpare(operator);
+    const drain = (): string =>
+      `baton drain ${old.name} ${added.destroyed ? '--undo' : `--to ${added.name}`}`;
+    if (!old.destroyed) await complete(operator, drain);
     await removeNode(operator, old);
   },
 };

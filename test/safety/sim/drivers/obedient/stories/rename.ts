@@ -9,10 +9,14 @@ import type { Story } from './story.ts';
 
 const newId = 'hub-2';
 
-/** The nodes stay, except those that are lost. The last one that has signed is the holder. */
+/**
+ * The nodes stay, except those that are lost. The last one that has signed is the holder. An
+ * active-active validator needs two.
+ */
 const editFile = ({ deployment }: ObedientOperator): void => {
-  const { file, world, lastSigner, listed } = deployment;
+  const { file, world, lastSigner, listed, spare, plan } = deployment;
   const kept = listed.filter(({ destroyed }) => !destroyed);
+  if (spare && kept.length === 1 && plan.arrangement === 'active-active') kept.push(spare);
   const holder = kept.find((machine) => machine === lastSigner) ?? kept[0];
   const nodes = kept.map(({ options }) => options.node);
   const policy = file.validators[0]['policy'] as { onControlPlaneLoss: string };
@@ -47,6 +51,7 @@ const stopOldSigner = ({ deployment }: ObedientOperator): void => {
 export const rename: Story = {
   id: 'rename',
   fits: () => true,
+  needs: { hasSpare: true },
   run: (operator) =>
     operator.planStop(async () => {
       const { deployment, environment } = operator;
