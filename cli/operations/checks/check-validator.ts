@@ -205,8 +205,8 @@ const checkSealedKey = (
 };
 
 /** A restart costs nothing before the enrolment. After it, check-status.ts has the advice. */
-const adviseOnSilence = ({ validator, isPrepared }: ValidatorReading): string =>
-  isPrepared ? `On that machine: ${getRestartCommand(validator)}` : `baton status ${validator}`;
+const adviseOnSilence = ({ validator, isPrepared }: ValidatorReading, node: string): string =>
+  isPrepared ? `On ${node}: ${getRestartCommand(validator)}` : `baton status ${validator}`;
 
 type NamedDiagnosis = [check: string, node: string | null, diagnosis: Diagnosis];
 
@@ -314,7 +314,7 @@ const checkNode = (
   reading: ValidatorReading,
 ): NamedDiagnosis[] => {
   const { id, name } = node;
-  const next = adviseOnSilence(reading);
+  const next = adviseOnSilence(reading, name);
   const report = state.reports[id];
   if (!report || state.silent.includes(id)) {
     const reason = report ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';

@@ -214,6 +214,13 @@ describe('a validator is renamed', () => {
       rename.run,
     ));
 
+  test('although its holder is cut off from AWS while its guard is removed', () =>
+    obey(
+      models.lightning,
+      { nodes: 3, hosting: 'latitude', ...strike(isolation, 'holder') },
+      rename.run,
+    ));
+
   test('although one of its two members is lost', () =>
     obey(
       memberModels['cometbft-active-active'],

@@ -127,8 +127,10 @@ export const repairs: readonly Repair[] = [
   },
   {
     id: 'turn the machine off',
-    pattern: /\bMake sure that it is off, or that the fence command succeeded\b/,
-    applies: ({ up }) => up,
+    pattern: /\bmake sure that it is off, or that the fence command succeeded\b/i,
+    // Where it helps, the operator prefers to start the guard.
+    applies: ({ up, guard }, _, text) =>
+      up && (guard !== null || !text.includes('Start its guard')),
     run: (machine, { hosting }) => hosting.setPower(machine, false),
   },
   {
