@@ -10,7 +10,7 @@ export const adviceBugs: readonly Bug[] = [
     story: 'Every silent guard is to be restarted, also that of a holder which signs without AWS.',
     violates: 'liveness',
     edits: [edit('core/problems/node-problems.ts', 'if (!isNeeded) return null;', 'return null;')],
-    catchers: obey(),
+    catchers: obey('--driver', 'cometbft'),
   },
   {
     name: 'stopped-holder-gets-no-term',

@@ -39,8 +39,8 @@ export const leavingBugs: readonly Bug[] = [
     edits: [
       edit(
         'cli/operations/admission/own-signer.ts',
-        'if (!report?.signing) return false;',
-        'return report?.signing === true;',
+        'if (!holder || !report?.signing) return false;',
+        'if (!holder || !report?.signing) return false;\n  if (report.signing) return true;',
       ),
     ],
     catchers,
