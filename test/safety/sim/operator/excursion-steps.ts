@@ -157,6 +157,8 @@ const leavingSteps: readonly Step[] = [
     isReasonable: (excursion) =>
       awaitsProof(excursion) &&
       !excursion.standby.destroyed &&
+      // There would be no return: the manual has such a validator renamed.
+      !excursion.reportsOwnKey(excursion.holder) &&
       // The failover after the return needs a proof of its own.
       excursion.config.policy.evidence.includes('attested'),
     take: (excursion) => {

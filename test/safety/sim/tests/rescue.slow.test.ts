@@ -64,6 +64,7 @@ describe('limits', () => {
   ])('%s', async (_, approveAfterMs, maxSeconds, ends) => {
     // An Assess whose clock is seconds behind Watch's would still see the cool-down, and ask again.
     const world = await start('auto', ({ timing }) => (timing.coolDownMs = durationMs(100_000)), {
+      drift: 0,
       maxSkewMs: 10,
     });
     world.startByOperator('failover', 0);
