@@ -136,12 +136,27 @@ describe('telegram', () => {
       headers: { 'content-type': 'application/json' },
       body: {
         chat_id: chat,
-        text: wording(`<b>Approve?</b>\n\na &lt; b &amp; c\n\n<a href="${executionLink}">`),
+        text: wording(
+          `<b>Approve?</b>\n\n<pre>a &lt; b &amp; c</pre>\n\n<a href="${executionLink}">`,
+        ),
         parse_mode: 'HTML',
         link_preview_options: { is_disabled: true },
         disable_notification: false,
       },
     });
+  });
+  test.each([
+    ['a reason', { text: 'Ask @robin </pre> @alex, or /start' }],
+    ['a title', { subject: 'ALARM: @robin' }],
+  ])('mentions nobody for %s', (_, change) => {
+    const { text } = buildRequest(telegram, { ...waiting, ...change }).body;
+    expect(text).toContain('@robin');
+    expect(String(text).replaceAll(/<(pre|code)>[^<]*<\/\1>/g, '')).not.toContain('@');
+  });
+  test('keeps the runbook a link', () => {
+    const href = 'https://example.com/runbooks/NeedsPerson.md';
+    const { text } = buildRequest(telegram, { ...waiting, text: `Down.\nRunbook: ${href}` }).body;
+    expect(text).toContain(`<a href="${href}">`);
   });
   test('is silent for resolved alerts and tests', () => {
     expect(

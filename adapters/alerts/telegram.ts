@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import { findRunbookUrl } from '../../core/approvals/runbook.ts';
 import { tryParseAnyJson, tryParseJson } from '../../core/parse.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { truncate } from './alert.ts';
+import { truncate, type Alert } from './alert.ts';
 import {
   commonSettings,
   isQuiet,
@@ -29,6 +30,22 @@ const escapeHtml = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 const escapeAttribute = (text: string): string => escapeHtml(text).replaceAll('"', '&quot;');
 
+/**
+ * Telegram makes a mention of each `@name`, and a command of each `/word`, unless it stands in code.
+ * It finds no link there either, so the runbook gets one of its own.
+ */
+const formatMessage = ({ subject, text, links }: Alert): string => {
+  const titleTag = /[@/]/.test(subject) ? 'code' : 'b';
+  const runbook = findRunbookUrl(text);
+  return [
+    `<${titleTag}>${escapeHtml(subject)}</${titleTag}>`,
+    `<pre>${escapeHtml(truncate(text, maxChatTextLength))}</pre>`,
+    ...[...(runbook ? [{ href: runbook, text: 'Runbook' }] : []), ...links].map(
+      (link) => `<a href="${escapeAttribute(link.href)}">${escapeHtml(link.text)}</a>`,
+    ),
+  ].join('\n\n');
+};
+
 const rateLimitReply = z.looseObject({
   parameters: z.looseObject({ retry_after: z.number().int().min(0) }),
 });
@@ -43,20 +60,12 @@ export const telegram: DestinationKind<z.output<typeof telegramSettings>> = {
   // A group takes 20 messages a minute.
   intervalMs: durationMs(3_100),
   buildRequest: (alert, { token, chat, topic }, { hosts }) => {
-    const links = alert.links.map(
-      ({ href, text }) => `<a href="${escapeAttribute(href)}">${escapeHtml(text)}</a>`,
-    );
-    const text = [
-      `<b>${escapeHtml(alert.subject)}</b>`,
-      escapeHtml(truncate(alert.text, maxChatTextLength)),
-      ...links,
-    ].join('\n\n');
     return {
       url: `${hosts.telegram}/bot${token}/sendMessage`,
       ...jsonBody({
         chat_id: chat,
         message_thread_id: topic,
-        text,
+        text: formatMessage(alert),
         parse_mode: 'HTML',
         link_preview_options: { is_disabled: true },
         disable_notification: isQuiet(alert),
