@@ -1140,6 +1140,18 @@ Resources:
                   ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: RecordAlerts
+                Effect: Allow
+                Action: [ dynamodb:GetItem, dynamodb:PutItem ]
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ watch##alert#*#home ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: DeferAlerts
+                Effect: Allow
+                Action: [ dynamodb:GetItem, dynamodb:UpdateItem ]
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ outbox#topic ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - !If
                 - HasSlack
                 - Sid: KeepSlackMessage
@@ -1761,6 +1773,18 @@ Resources:
                   ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: RecordAlerts
+                Effect: Allow
+                Action: [ dynamodb:GetItem, dynamodb:PutItem ]
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ watch##alert#*#home ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: DeferAlerts
+                Effect: Allow
+                Action: [ dynamodb:GetItem, dynamodb:UpdateItem ]
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ outbox#topic ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
@@ -3153,6 +3177,14 @@ Resources:
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - !If
                 - Home
+                - Sid: DeferAlerts
+                  Effect: Allow
+                  Action: [ dynamodb:GetItem, dynamodb:UpdateItem ]
+                  Resource: !GetAtt LeaseTable.Arn
+                  Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ outbox#topic ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+                - !Ref AWS::NoValue
+              - !If
+                - Home
                 - Sid: SendThisDocument
                   Effect: Allow
                   Action: ssm:SendCommand
@@ -3561,6 +3593,13 @@ Resources:
                   ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: RecordAlerts
+                Effect: Allow
+                Action: [ dynamodb:GetItem, dynamodb:PutItem ]
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ watch##alert#*#home ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: KeepFailedEvents
                 Effect: Allow
                 Action: sqs:SendMessage
@@ -3720,6 +3759,7 @@ Resources:
                       - createdAtMs
                       - expiresAtMs
                       - sentence
+                      - batch
                       - version
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
                   StringEqualsIfExists: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
@@ -3765,6 +3805,11 @@ Resources:
                   ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: DeferAlerts
+                Effect: Allow
+                Action: [ dynamodb:GetItem, dynamodb:UpdateItem ]
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ outbox#topic ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]

@@ -49,8 +49,9 @@ export interface Alert {
   readonly test?: string;
   /** The deduplication key, shared by all alerts about one subject. At most 255 characters. */
   readonly key: string;
-  /** This and the next two are described at `Notice`. */
+  /** This and the next three are described at `Notice`. */
   readonly stage?: number;
+  readonly closes?: readonly number[];
   readonly update?: true;
   readonly scope?: NoticeScope;
   readonly links: readonly AlertLink[];
@@ -156,6 +157,7 @@ const readAttribute = <T extends string>(
   schema: z.ZodType<T>,
 ): T | undefined => schema.safeParse(sns.MessageAttributes?.[name]?.Value).data;
 const testId = z.string().regex(/^[a-f0-9]{1,40}$/);
+const stageList = z.array(z.number().int().min(0)).max(10);
 
 const buildNoticeKey = (notice: {
   stack: string;
@@ -193,6 +195,7 @@ const toNoticeAlert = (
   const page = readAttribute(sns, 'page', testId);
   const over = readAttribute(sns, 'over', z.enum(['true', 'false']));
   const stage = Number(readAttribute(sns, 'stage', z.string().regex(/^\d{1,6}$/)) ?? 0);
+  const closes = tryParseJson(stageList, sns.MessageAttributes?.['closes']?.Value);
   const scope = tryParseJson(noticeScope, sns.MessageAttributes?.['scope']?.Value);
   const subjects = {
     ...(validator === undefined ? {} : { validator }),
@@ -203,6 +206,7 @@ const toNoticeAlert = (
     ...common,
     ...subjects,
     ...(stage > 0 && { stage }),
+    ...(closes && { closes }),
     ...(readAttribute(sns, 'update', z.literal('true')) && { update: true }),
     ...(scope && { scope, subject: addChain(common.subject, scope) }),
     kind,

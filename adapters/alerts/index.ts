@@ -73,8 +73,7 @@ export const selects = ({ validators, chains }: Selection, scope: Alert['scope']
   );
 };
 
-export const isPager = ({ kind }: Destination): boolean =>
-  kind === 'pagerduty' || kind === 'opsgenie';
+const isPager = ({ kind }: Destination): boolean => kind === 'pagerduty' || kind === 'opsgenie';
 
 export const isWanted = (destination: Destination, alert: Alert): boolean => {
   const { minSeverity = 'info' } = destination;

@@ -14,11 +14,18 @@ const maxEarlierStages = outageStages.failing;
 export const listPagerEvents = (alert: Alert): Alert[] => {
   const { key, stage = 0, over } = alert;
   const length = Math.min(stage, maxEarlierStages) + 1;
-  return Array.from({ length }, (_, back) => ({
+  const possible = Array.from({ length }, (_, back) => stage - back);
+  const atStage = (own: number): Alert => ({
     ...alert,
     kind: isMoveReport(alert) ? 'trouble' : alert.kind,
-    key: stage === back ? key : `${key}:${stage - back}`,
-    ...(back > 0 &&
-      !over && { kind: 'trouble', over: true, text: `Continued as: ${alert.subject}` }),
-  }));
+    key: own === 0 ? key : `${key}:${own}`,
+  });
+  if (over) return (alert.closes ?? possible).map(atStage);
+  const continued = {
+    kind: 'trouble',
+    over: true,
+    text: `Continued as: ${alert.subject}`,
+  } as const;
+  const earlier = (alert.closes ?? possible).filter((other) => other < stage);
+  return [atStage(stage), ...earlier.map((other) => ({ ...atStage(other), ...continued }))];
 };

@@ -99,9 +99,9 @@ export const sendTo = async (
   deps: SendDeps,
   signal: AbortSignal,
 ): Promise<SendOutcome> => {
-  const [first = alert, ...rest] = bindDestination(destination).listEvents(alert);
-  let outcome = await sendEvent(destination, first, deps, signal);
-  for (const event of rest) {
+  const { name, kind } = destination;
+  let outcome: SendOutcome = { name, kind, taken: true, how: 'taken' };
+  for (const event of bindDestination(destination).listEvents(alert)) {
     if (outcome.taken) outcome = await sendEvent(destination, event, deps, signal);
   }
   return outcome;

@@ -1,11 +1,16 @@
 import type { Notice } from '../approvals/notice.ts';
 import { hashJson } from '../canonical.ts';
 import { getNodeName } from '../config/node-names.ts';
-import { isByWatch, type Attempt } from '../failover/attempts.ts';
+import { findSeriesStart, getEndReason, isByWatch, type Attempt } from '../failover/attempts.ts';
 import { isDrainMove } from '../failover/execution-names.ts';
+import type { Incident } from '../failover/fencing/incident.ts';
+import { formatList } from '../format.ts';
 import { isThrowaway } from '../self-test/ids.ts';
 import { getOngoingOutage, getOutagePage, outageStages, type Outage } from '../watch/outage.ts';
+import { isRelapsing } from '../watch/probation.ts';
 import { formatDowntime } from '../view/downtime.ts';
+import { signerLabel } from '../view/signing-status.ts';
+import { describeLoss, formatIncidentTitle } from './incident.ts';
 import { getScope, nameWithChain } from './scope.ts';
 import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 
@@ -31,21 +36,79 @@ export const isObsoleteRefusal = (
  * An execution that fails while the validator is down escalates the incident of that outage. So does
  * a refusal of Watch's request after the first new signature, because it leaves nothing to repair.
  */
-export const addressFailure = (
-  { validator, config, outage }: ValidatorSnapshot,
+export const findEscalatedOutage = (
+  { validator, outage, atMs }: ValidatorSnapshot,
   attempt: Attempt,
-  { isBack, isMachineLost }: { readonly isBack: boolean; readonly isMachineLost: boolean },
-): Pick<Notice, 'page' | 'stage' | 'scope'> => {
-  const stage = outageStages.failing;
-  if (isMachineLost) return { stage };
+): string | undefined => {
   const ongoing = getOngoingOutage(outage);
-  const isOfOutage =
-    ongoing !== undefined && !isBack && (ongoing.backMs === null || isRefusalToWatch(attempt));
+  if (!ongoing) return undefined;
+  const isDown = ongoing.backMs === null || isRelapsing(ongoing.probation, atMs);
+  return isDown || isRefusalToWatch(attempt) ? getOutagePage(validator, ongoing) : undefined;
+};
+
+/** What a page about this ending tells operators. A retry that ends alike has no news. */
+export const listEndingNews = (attempts: readonly Attempt[], attempt: Attempt): string[] => {
+  const series = findSeriesStart(attempts, attempt.execution);
+  const reason = getEndReason(attempt);
+  // That ending also says that no other node is ready.
+  const reasons = reason === 'NotSigning' ? [reason, 'CandidateNotReady'] : [reason];
+  return reasons.map((entry) => `${series} ${entry}`);
+};
+
+/** The last words of an execution. */
+export interface Conclusion {
+  readonly sentence: string;
+  readonly who: string;
+  readonly next: string;
+}
+
+interface FailureAddress {
+  readonly outagePage: string | undefined;
+  /** Its page takes the place of the outage's. */
+  readonly lostMachine: Incident | undefined;
+}
+
+export const buildFailureNotice = (
+  { validator, config }: ValidatorSnapshot,
+  attempt: Attempt,
+  { sentence, who, next, outagePage, lostMachine }: Conclusion & FailureAddress,
+): Notice => {
+  const { execution, end } = attempt;
+  const stage = outageStages.failing;
+  const message = `${sentence}\n${signerLabel}: ${who}.\nNext: ${next} (execution ${execution})`;
+  const common = { kind: 'ended', validator, execution, runbook: 'FailoverFailed' } as const;
+  if (lostMachine) {
+    const intro = `${describeLoss(lostMachine)} The failover of ${validator} is the first to end this way. Baton sends no further alert for others that end the same way.`;
+    const subject = `Baton: ${getEndReason(attempt)}, ${formatIncidentTitle(lostMachine)}`;
+    return { ...common, page: lostMachine.page, stage, subject, message: `${intro}\n${message}` };
+  }
   return {
+    ...common,
     ...(config && { scope: getScope(config) }),
-    ...(isOfOutage && { page: getOutagePage(validator, ongoing), stage }),
+    ...(outagePage !== undefined && { page: outagePage, stage }),
+    subject: `Baton: ${end?.name} ${validator}`,
+    message,
   };
 };
+
+/** One page for the executions of several validators that have ended alike. */
+export const buildEndingsDigest = (
+  notices: readonly [Notice, ...Notice[]],
+): Notice & { readonly page: string } => {
+  const [{ subject, message, runbook }] = notices;
+  const validators = notices.flatMap(({ validator }) => validator ?? []);
+  const summary = `${notices.length} executions have ended alike`;
+  return {
+    kind: 'trouble',
+    page: hashJson(notices.map(({ execution }) => execution)).slice(0, 32),
+    subject: `${subject} and ${notices.length - 1} more`,
+    message: `${summary}: ${formatList(validators)}. For example:\n${message}\nAll of them: baton status`,
+    ...(runbook !== undefined && { runbook }),
+  };
+};
+
+export const getMoveReportKey = (execution: string): string =>
+  hashJson(['moved', execution]).slice(0, 32);
 
 /**
  * Reports a move that has succeeded, and pages nobody. Null for any other ending, and for the moves
@@ -78,7 +141,7 @@ export const buildMoveReport = (
     execution,
     scope: getScope(config),
     // Never the execution's key, which the workflow may be about to page under.
-    page: hashJson(['moved', execution]).slice(0, 32),
+    page: getMoveReportKey(execution),
     ...(hasEnded && { page: getOutagePage(validator, outage), stage: outageStages.failing }),
     subject: `Baton: ${planned ? 'switchover' : 'failover'} done, ${nameWithChain(config)} ${outcome}`,
     message: lines.filter(Boolean).join('\n'),

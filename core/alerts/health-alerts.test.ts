@@ -13,6 +13,7 @@ import {
   type TrackedCondition,
 } from '../health/record.ts';
 import type { ValidatorHealth } from '../health/summary.ts';
+import { applyVerdict } from '../health/verdict-conditions.ts';
 import { validatorId } from '../safety/ids.ts';
 import { outageStages } from '../watch/outage.ts';
 import { listOpenPages, planAlerts } from './health-alerts.ts';
@@ -409,6 +410,30 @@ describe('a plan', () => {
     const returned = { ...record, conditions: [track({ notified: 'warning' })] };
     expect(plan?.update(returned)).toEqual({ ...record, conditions: [track()] });
   });
+});
+
+test.each([
+  ['signs on', [], 80],
+  ['misses now and then', [50, 150, 250], 370],
+])('the outage of a validator that %s ends like that of the stack', (_, misses, endsAt) => {
+  let record = emptyHealthRecord;
+  const sent: number[] = [];
+  for (let second = 0; second < 600; second += 10) {
+    const isMissed = second < 20 || misses.includes(second);
+    const probe = {
+      atMs: second * 1_000,
+      state: second < 20 ? 'failing' : 'healthy',
+      ...(second >= 20 && isMissed && { state: 'suspect' }),
+      samples: [{ observations: { own: isMissed ? 'failing' : 'signing' } }],
+      ...{ details: '', head: second, uncounted: [], vantages: {}, memories: {} },
+    } as const;
+    record = applyVerdict(record, probe);
+    for (const { notice, update } of planAlerts([{ config: makeConfig(), record }], probe.atMs)) {
+      if (notice) sent.push(second);
+      record = update(record);
+    }
+  }
+  expect(sent).toEqual([0, endsAt]);
 });
 
 test('a page is open from its alert until its resolution is sent', () => {

@@ -24,6 +24,7 @@ import {
 import type { ValidatorHealth } from '../health/summary.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { outageStages } from '../watch/outage.ts';
+import { findProbationEndMs } from '../watch/probation.ts';
 import { describeEnding, describeFiring, listIds, type Member } from './health-notices.ts';
 import { getScope } from './scope.ts';
 
@@ -317,8 +318,10 @@ const addDowntime = (
 const planResolved = (group: Group, context: Context): PlannedAlert | null => {
   const { alerted, isOutage } = group;
   const { nowMs } = context;
-  const isOver = ({ condition: { clearedMs } }: Member): boolean =>
-    clearedMs !== undefined && nowMs - clearedMs >= resolveAfterMs;
+  const isOver = ({ record, condition: { type, clearedMs } }: Member): boolean =>
+    clearedMs !== undefined &&
+    nowMs - clearedMs >= resolveAfterMs &&
+    (type !== 'NotSigning' || findProbationEndMs(record.probation, nowMs) === null);
   const ended = alerted.filter(isOver);
   const rest = alerted.filter((member) => !isOver(member));
   const lead = ended[0] ?? rest[0];

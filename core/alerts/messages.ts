@@ -11,7 +11,14 @@ import type { TrackedProblem } from '../problems/survey-notes.ts';
 import { formatUtc } from '../safety/time.ts';
 import { formatSeenStatus } from '../view/signing-status.ts';
 import { getOngoingOutage, getOutagePage, outageStages } from '../watch/outage.ts';
-import { groupBy, type AlertMember, type Group, type OpenProblem } from './plan.ts';
+import {
+  downCodes,
+  groupBy,
+  outageStates,
+  type AlertMember,
+  type Group,
+  type OpenProblem,
+} from './plan.ts';
 import { getScope, nameWithChain } from './scope.ts';
 
 /** The messages that open and resolve an alert about problems. Their advice is that of the status. */
@@ -58,14 +65,16 @@ const findOutageIncident = ({
   problem: { code },
 }: AlertMember): { readonly page: string; readonly stage: number } | undefined => {
   const ongoing = getOngoingOutage(outage);
-  const isDown = status.problems.some((other) =>
-    ['Down', 'KeptDown', 'Stuck'].includes(other.code),
-  );
-  if (!ongoing || !isDown || !problemKinds[code].joinsOutage) return undefined;
+  if (!ongoing) return undefined;
+  const page = getOutagePage(validator, ongoing);
+  const state = outageStates[code] ?? 'failing';
+  if (state !== 'failing') return { page, stage: outageStages[state] };
+  const isDown = status.problems.some((other) => downCodes.includes(other.code));
+  if (!isDown || !problemKinds[code].joinsOutage) return undefined;
   const [last] = attempts;
   const isKnown = last && isStartedFor(last, ongoing) && isDenied(last) && code !== 'KeptDown';
   const stage = isKnown ? outageStages.approval : outageStages.failing;
-  return { page: getOutagePage(validator, ongoing), stage };
+  return { page, stage };
 };
 
 /** Validators whose advice differs only in their name share a paragraph. */

@@ -25,14 +25,15 @@ import { problemCodes, problemKinds } from '../problems/kinds.ts';
 import { isObstacleCode } from '../problems/obstacles/kinds.ts';
 import type { TrackedProblem } from '../problems/survey-notes.ts';
 import { buildValidatorStatus } from '../view/status.ts';
-import { getOutagePage } from '../watch/outage.ts';
+import { getOutagePage, type Outage, type PagedState } from '../watch/outage.ts';
 import { buildAlertNotice } from './messages.ts';
-import { findDueAlerts, findEndedAlerts } from './plan.ts';
+import { findDueAlerts, findEndedAlerts, type Told } from './plan.ts';
 import { trackProblems } from './track.ts';
 
 /** functions/survey/ tests the same with the sender and the table. */
 
 const minuteMs = 60_000;
+const untold: Told = { lostMachines: [], openStages: new Map() };
 
 const observe = (change: SnapshotOverrides, tracked: readonly TrackedProblem[], atMs: number) => {
   const snapshot = makeSnapshot({ ...change, tracked });
@@ -46,12 +47,12 @@ const observe = (change: SnapshotOverrides, tracked: readonly TrackedProblem[], 
 };
 
 /** The messages about problems that began this long ago. */
-const plan = (fleet: SnapshotOverrides[], agoMs: number, lostMachines: Incident[] = []) => {
+const plan = (fleet: SnapshotOverrides[], agoMs: number, told: Partial<Told> = {}) => {
   const members = fleet.flatMap((change) => {
     const { all } = observe(change, [], nowMs - agoMs);
     return observe(change, all, nowMs).members;
   });
-  return findDueAlerts(members, { lostMachines, nowMs }).map((group) => ({
+  return findDueAlerts(members, { ...untold, ...told, nowMs }).map((group) => ({
     ...buildAlertNotice(group).notice,
     codes: [...new Set(group.map(({ problem }) => problem.code))],
   }));
@@ -73,24 +74,39 @@ test.each<[string, SnapshotOverrides, number, string[]]>([
   ['down at the first survey', down, 44_999, []],
   ['down at the second', down, 45_000, ['Down']],
   ['down in a pause', { ...down, pause }, minuteMs, []],
-  [
-    'down, and paged by Watch',
-    { ...down, outage: makeOutage({ pagedAs: 'failing' }) },
-    minuteMs,
-    [],
-  ],
-  [
-    'down after its chain was out of sight',
-    { ...down, outage: makeOutage({ pagedAs: 'unobservable' }) },
-    minuteMs,
-    ['Down'],
-  ],
   ['silent at the second survey', { silent: [birch] }, minuteMs, []],
   ['silent at the third', { silent: [birch] }, 2 * minuteMs, ['GuardSilent']],
   ['silent for long', { silent: [birch] }, 10 * minuteMs, ['GuardSilent', 'StandbyNotReady']],
   ['being given a standby', { reports: makeReports(9, { birch: null }) }, 60 * minuteMs, []],
 ])('the alerts of a validator that is %s', (_, change, agoMs, codes) => {
   expect(listCodes([change], agoMs)).toEqual(codes);
+});
+
+describe("only the sender's record shows that operators know", () => {
+  const own = getOutagePage('hub-1', makeOutage());
+  const inState = (verdict: PagedState, change: Partial<Outage> = {}): SnapshotOverrides => ({
+    verdict,
+    samples: Array.from({ length: 6 }, () => ({ observations: { east: verdict } })),
+    outage: makeOutage({ state: verdict, ...change }),
+  });
+  const shared = (pagedAs: PagedState) => ({ page: 'shared', pagedAs });
+
+  test.each<[string, SnapshotOverrides, Record<string, number>, string[]]>([
+    ['a failure', inState('failing'), { [own]: 4 }, []],
+    ['only a request', inState('failing'), { [own]: 2 }, ['Down']],
+    ["Watch's page about several", inState('failing', shared('failing')), { shared: 0 }, []],
+    ['that page without a record', inState('failing', shared('failing')), {}, ['Down']],
+    ['a page about less', inState('failing', shared('halted')), { shared: 0 }, ['Down']],
+    ['a halt', inState('halted'), { [own]: 1 }, []],
+    ['no halt', inState('halted'), { [own]: 0 }, ['Halted']],
+    ['a loss of sight', inState('unobservable'), { [own]: 0 }, []],
+    ['no loss of sight', inState('unobservable'), {}, ['Unobservable']],
+    ['no single inconclusive probe', { ...inState('unobservable'), samples: [] }, {}, []],
+    ['no restored table', { restored: true, verdict: 'healthy' }, {}, ['TableRestored']],
+  ])('of %s', (_, change, stages, codes) => {
+    const openStages = new Map(Object.entries(stages));
+    expect(listCodes([change], minuteMs, { openStages })).toEqual(codes);
+  });
 });
 
 describe('one cause is one alert', () => {
@@ -114,10 +130,11 @@ describe('one cause is one alert', () => {
 });
 
 describe('the page of a lost machine inhibits', () => {
-  const lost = makeIncident({ isPaged: true });
+  const lost = makeIncident();
+  const openStages = new Map([[lost.page, 0]]);
   test.each<[string, Incident, SnapshotOverrides, string[]]>([
     ['the outage of a member', lost, down, []],
-    ['nothing until it is sent', { ...lost, isPaged: false }, down, ['Down']],
+    ['nothing until it is sent', { ...lost, page: 'unsent' }, down, ['Down']],
     ['its guard of another validator', lost, { validator: 'hub-9' }, []],
     ['no outage of another validator', lost, { ...down, validator: 'hub-9' }, ['Down']],
     [
@@ -128,7 +145,8 @@ describe('the page of a lost machine inhibits', () => {
     ],
     ['no silent guard elsewhere', lost, { silent: [amber, birch] }, ['GuardSilent']],
   ])('%s', (_, incident, change, codes) => {
-    expect(listCodes([{ silent: [amber], ...change }], 2 * minuteMs, [incident])).toEqual(codes);
+    const told = { lostMachines: [incident], openStages };
+    expect(listCodes([{ silent: [amber], ...change }], 2 * minuteMs, told)).toEqual(codes);
   });
 });
 
@@ -185,7 +203,7 @@ describe('the stored notes', () => {
     const item = surveyItem.parse({ notes: [{ validator: 'hub-1', ...note, problems }] });
     const stored = unpackNotes(item)[0]?.[1].problems ?? [];
     const { all, members } = observe(change, stored, nowMs);
-    expect(findDueAlerts(members, { lostMachines: [], nowMs })).toEqual([]);
+    expect(findDueAlerts(members, { ...untold, nowMs })).toEqual([]);
     expect(all.flatMap(({ sent }) => sent?.page ?? [])).toEqual(['old']);
     expect(observe({}, all, nowMs).all).toEqual([]);
   });

@@ -1,12 +1,14 @@
+import { hasFailedDuring } from '../failover/endings.ts';
 import { findMember, isAffected, type Incident } from '../failover/fencing/incident.ts';
-import { problemKinds } from '../problems/kinds.ts';
+import { problemKinds, type ProblemCode } from '../problems/kinds.ts';
 import { getDueMs } from '../problems/obstacles/obstacle.ts';
 import type { Problem } from '../problems/problem.ts';
 import type { ValidatorSnapshot } from '../problems/snapshot.ts';
 import type { TrackedProblem } from '../problems/survey-notes.ts';
 import { minGroupSize } from '../view/fleet.ts';
 import type { ValidatorStatus } from '../view/status.ts';
-import { getOngoingOutage } from '../watch/outage.ts';
+import { getOngoingOutage, getOutagePage, outageStages, type PagedState } from '../watch/outage.ts';
+import { isOutOfSight } from '../watch/verdict.ts';
 
 /**
  * Decides which messages a survey sends, as Alertmanager does: it inhibits, groups, repeats and
@@ -21,6 +23,8 @@ export interface AlertMember {
   readonly tracked: TrackedProblem;
 }
 
+export const downCodes: readonly ProblemCode[] = ['Down', 'KeptDown', 'Stuck'];
+
 export type Group<Member> = readonly [Member, ...Member[]];
 
 export const groupBy = <Member>(
@@ -32,19 +36,71 @@ export const groupBy = <Member>(
 const findMachine = ({ snapshot, problem }: AlertMember): string | undefined =>
   snapshot.config?.nodes.find(({ name }) => name === problem.node)?.id;
 
-/** Watch has seen the cause first, and its page is open. */
-const isInhibited = (member: AlertMember, lostMachines: readonly Incident[]): boolean => {
-  const { validator, lease, reports, outage } = member.snapshot;
+/** An alert that tells operators of a problem, from this stage on. */
+export interface Cover {
+  readonly page: string;
+  readonly stage: number;
+}
+
+/** The state of which each problem is the report. */
+export const outageStates: Readonly<Partial<Record<ProblemCode, PagedState>>> = {
+  Unobservable: 'unobservable',
+  Halted: 'halted',
+  Down: 'failing',
+  Stuck: 'failing',
+};
+
+/** The alerts under which Watch or the workflow may have reported the problem first. */
+export const listCovers = (member: AlertMember, lostMachines: readonly Incident[]): Cover[] => {
+  const { validator, lease, reports, attempts } = member.snapshot;
   const { code } = member.problem;
-  const paged = lostMachines.filter(({ isPaged }) => isPaged);
   if (code === 'GuardSilent') {
-    return paged.some(({ members }) => members.some(({ node }) => node === findMachine(member)));
+    return lostMachines
+      .filter(({ members }) => members.some(({ node }) => node === findMachine(member)))
+      .map(({ page }) => ({ page, stage: 0 }));
   }
-  if (code === 'Down' && getOngoingOutage(outage)?.pagedAs === 'failing') return true;
-  if (code !== 'Down' && code !== 'Stuck') return false;
-  return paged.some((incident) => {
-    const lost = findMember(incident, validator);
-    return lost !== undefined && isAffected(lost, { lease, report: reports[lost.node] });
+  const state = outageStates[code];
+  if (state === undefined) return [];
+  const outage = getOngoingOutage(member.snapshot.outage);
+  const hasFailed = outage && attempts.some((attempt) => hasFailedDuring(attempt, outage));
+  const ofMachines = lostMachines
+    .filter((incident) => {
+      const lost = findMember(incident, validator);
+      return lost !== undefined && isAffected(lost, { lease, report: reports[lost.node] });
+    })
+    .map(({ page }) => ({ page, stage: hasFailed ? outageStages.failing : 0 }));
+  if (!outage) return ofMachines;
+  const own = { page: getOutagePage(validator, outage), stage: outageStages[state] };
+  // Watch's page about several validators has no stages.
+  const { page = own.page, pagedAs } = outage;
+  const isShared = page !== own.page && pagedAs === state;
+  return [...ofMachines, own, ...(isShared ? [{ page, stage: 0 }] : [])];
+};
+
+/** What the sender's records show. */
+export interface Told {
+  readonly lostMachines: readonly Incident[];
+  /** The stage of each cover at which operators have it. */
+  readonly openStages: ReadonlyMap<string, number>;
+}
+
+const isCovered = (member: AlertMember, { lostMachines, openStages }: Told): boolean =>
+  listCovers(member, lostMachines).some(({ page, stage }) => (openStages.get(page) ?? -1) >= stage);
+
+/** A single inconclusive probe shows in the status, but is no reason to page. */
+const isBrief = ({ problem, snapshot: { config, samples = [] } }: AlertMember): boolean =>
+  problem.code === 'Unobservable' && !(config && isOutOfSight(samples, config.policy.verdict));
+
+/**
+ * What else is wrong with a validator that is down joins the incident of its outage. If
+ * the message is about several validators, or that incident is, it would be another page instead.
+ */
+const dropSymptoms = (group: Group<AlertMember>, down: readonly AlertMember[]): AlertMember[] => {
+  const isShared = group.some(({ snapshot }) => snapshot !== group[0].snapshot);
+  return group.filter(({ snapshot, problem: { code } }) => {
+    const known = down.find((other) => other.snapshot === snapshot);
+    if (!known || !problemKinds[code].joinsOutage || downCodes.includes(code)) return true;
+    return !isShared && known.tracked.sent?.isShared !== true;
   });
 };
 
@@ -74,18 +130,22 @@ const isRepeatDue = ({ tracked: { code, sent } }: AlertMember, nowMs: number): b
 /** The pages come first. */
 export const findDueAlerts = (
   members: readonly AlertMember[],
-  { lostMachines, nowMs }: { readonly lostMachines: readonly Incident[]; readonly nowMs: number },
+  { nowMs, ...told }: Told & { readonly nowMs: number },
 ): Group<AlertMember>[] => {
   const seen = members.filter(({ problem }) => !problem.isRecalled);
   const unsent = seen.filter(
-    (member) => !member.tracked.sent && !isInhibited(member, lostMachines),
+    (member) => !member.tracked.sent && !isCovered(member, told) && !isBrief(member),
+  );
+  const down = seen.filter(({ problem }) => downCodes.includes(problem.code));
+  const added = findNew(unsent, nowMs).flatMap((group) =>
+    groupBy(dropSymptoms(group, down), () => null),
   );
   const repeats = groupBy(seen, ({ tracked }) => tracked.sent?.page).filter((group) =>
     group.some((member) => isRepeatDue(member, nowMs)),
   );
   const rank = ([{ problem }]: Group<AlertMember>): number =>
     problem.severity === 'critical' ? 0 : 1;
-  return [...findNew(unsent, nowMs), ...repeats].toSorted((a, b) => rank(a) - rank(b));
+  return [...added, ...repeats].toSorted((a, b) => rank(a) - rank(b));
 };
 
 export interface OpenProblem {

@@ -46,7 +46,8 @@ export const trackProblems = (
   let unmatched = before.filter((tracked) => !hasLeftOutage(tracked, facts));
   const current = problems.flatMap((problem) => {
     const { code, node, detail, isExpected, hasSpare, excusedUntilMs = 0 } = problem;
-    if (!problemKinds[code].alert) return [];
+    const { alert } = problemKinds[code];
+    if (!alert || alert.groupBy === 'request') return [];
     const known = findTracked(unmatched, problem);
     unmatched = unmatched.filter((tracked) => tracked !== known);
     const { sinceMs = facts.nowMs, sent } = known ?? {};

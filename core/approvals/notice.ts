@@ -42,6 +42,8 @@ export interface Notice {
    * the highest stage that the problem may have reached.
    */
   readonly stage?: number;
+  /** The stages that a pager has open, and must close. If that is not known, it closes all. */
+  readonly closes?: readonly number[];
   /** More about a problem that has already paged, and is no worse. Pagers do not get it. */
   readonly update?: boolean;
   /** Absent if it concerns a machine or the whole fleet. */
@@ -58,9 +60,10 @@ export interface Notice {
 export const getNoticeAttributes = (notice: Partial<Notice>): Record<string, string> => {
   const { kind, severity, validator, execution, test, page, over, stage, update, cause } = notice;
   const scope = notice.scope && JSON.stringify(notice.scope);
+  const closes = notice.closes && JSON.stringify(notice.closes);
   const subject = { validator, execution, test };
   return Object.fromEntries(
-    Object.entries({ kind, severity, ...subject, page, over, stage, update, scope, cause })
+    Object.entries({ kind, severity, ...subject, page, over, stage, closes, update, scope, cause })
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => [name, String(value)]),
   );

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { birch, robin, run, t } from '../../test/support/core.ts';
 import { hashJson } from '../canonical.ts';
+import { listEndingNews } from '../alerts/ending-notice.ts';
 import {
   type Attempt,
   createAttempt,
@@ -9,7 +10,6 @@ import {
   hasYielded,
   isByWatch,
   isDenied,
-  repeatsEarlierEnd,
   upsertAttempt,
 } from './attempts.ts';
 
@@ -113,13 +113,13 @@ test.each<[string, Attempt[], string[], boolean]>([
     'a refusal whose code is the name of another end',
     [ended('again-1', 'Denied'), ended('again-2', 'Refused', { code: 'Denied' })],
     ['again-2', 'again-1'],
-    false,
+    true,
   ],
   [
     'a retry that began earlier and ends later',
     [running('again-1'), ended('again-2', 'Expired'), ended('again-1', 'Expired')],
     ['again-2', 'again-1'],
-    false,
+    true,
   ],
   [
     'retries that moved the key',
@@ -140,11 +140,14 @@ test.each<[string, Attempt[], string[], boolean]>([
     true,
   ],
 ])(
-  'what the journal keeps, and whether the page would be a repeat: %s',
+  'what the journal keeps, and whether a page about each earlier end leaves this one no news: %s',
   (_, entries, kept, isRepeat) => {
     const journal = record(...entries);
     expect(summarize(journal)).toEqual(kept);
-    expect(repeatsEarlierEnd(journal, entries.at(-1)!.execution)).toBe(isRepeat);
+    const [news, ...told] = entries
+      .map((entry, index) => listEndingNews(record(...entries.slice(0, index + 1)), entry))
+      .toReversed();
+    expect(news?.every((entry) => told.flat().includes(entry))).toBe(isRepeat);
   },
 );
 
@@ -178,10 +181,6 @@ test.each<[Attempt, string]>([
     expect(getEndReason(entry)).toBe(expected);
   },
 );
-
-test('an execution that is not in the journal repeats nothing', () => {
-  expect(repeatsEarlierEnd([ended('again-1', 'Expired')], 'hub-1.t1.again-2')).toBe(false);
-});
 
 const move = { basis: 'b', to: birch, lowersFloor: false };
 

@@ -127,6 +127,9 @@ const endsAfterRelease: readonly string[] = [
   'WentBack',
 ];
 
+const beginsSeries = (attempt: Attempt): boolean =>
+  (!isRetry(attempt.execution) && !hasYielded(attempt)) || attempt.end?.name === 'Done';
+
 /** The earlier try in the same series of retries that ended the same way as this retry. */
 const findSameEnd = (attempts: readonly Attempt[], execution: string): Attempt | undefined => {
   const index = attempts.findIndex((entry) => entry.execution === execution);
@@ -136,30 +139,17 @@ const findSameEnd = (attempts: readonly Attempt[], execution: string): Attempt |
     if (earlier.end?.name === retry.end.name && getEndReason(earlier) === getEndReason(retry)) {
       return earlier;
     }
-    const beganSeries = !isRetry(earlier.execution) && !hasYielded(earlier);
-    if (beganSeries || earlier.end?.name === 'Done') break;
+    if (beginsSeries(earlier)) break;
   }
   return undefined;
 };
 
-/** `NotSigning` has already said that no other node is ready. */
-const followsNotSigning = (attempts: readonly Attempt[], execution: string): boolean => {
-  const [retry, earlier] = attempts.slice(
-    attempts.findIndex((entry) => entry.execution === execution),
-  );
-  return (
-    retry !== undefined &&
-    isRetry(execution) &&
-    getEndReason(retry) === 'CandidateNotReady' &&
-    earlier?.end?.name === 'NotSigning'
-  );
+/** The execution that began the series of retries to which this one belongs. It may be this one. */
+export const findSeriesStart = (attempts: readonly Attempt[], execution: string): string => {
+  if (!isRetry(execution)) return execution;
+  const index = attempts.findIndex((entry) => entry.execution === execution);
+  return attempts.slice(index + 1).find(beginsSeries)?.execution ?? 'unknown';
 };
-
-/** True if operators have already been notified of this ending. */
-export const repeatsEarlierEnd = (attempts: readonly Attempt[], execution: string): boolean =>
-  attempts.some((entry) => entry.execution === execution && entry.folded !== undefined) ||
-  followsNotSigning(attempts, execution) ||
-  findSameEnd(attempts, execution) !== undefined;
 
 /** A retry that moved no key, and that no operator answered, is worth no entry of its own. */
 const isFoldable = ({ execution, move, end }: Attempt): boolean =>

@@ -36,8 +36,43 @@ export const isFailure = (
   return !(isRefusal && harmlessRefusals.includes(end.code ?? ''));
 };
 
+/** The refusals of Assess that page an operator. */
+export const pagingRefusals: readonly string[] = [
+  'CandidateNotReady',
+  'NoCandidate',
+  'CircuitBreaker',
+  'CoolDown',
+  'Unobservable',
+  'LeaseMissing',
+  'NothingToMove',
+  'DryRun',
+  'WindowOver',
+  'FleetFrozen',
+  'TableReplaced',
+];
+
+/** The last check has found that no move is needed. */
+const quietLastChecks: readonly string[] = ['Recovered', 'ChainHalted'];
+
+interface Ending {
+  readonly end: string;
+  /** Assess's code. Undefined if the execution's definition is too old to pass it. */
+  readonly refusal?: string | null | undefined;
+  readonly thrown: { readonly error: string } | null;
+  /** The first candidate got the key and did not sign, so the execution went on to another. */
+  readonly wentOnward: boolean;
+}
+
+/** The state machine's flag `quiet` says the opposite, for the case that Conclude fails. */
+export const pagesOperator = ({ end, refusal, thrown, wentOnward }: Ending): boolean => {
+  if (end === 'Done') return wentOnward;
+  if (end !== 'Refused') return end !== 'ApprovalInvalid' && !harmlessEnds.includes(end);
+  if (thrown) return !quietLastChecks.includes(thrown.error);
+  return refusal === null || pagingRefusals.includes(refusal ?? '');
+};
+
 /** Watch may start an execution shortly before it records the outage, or the loss of a machine. */
-export const earlyStartMs = 30_000;
+const earlyStartMs = 30_000;
 
 /** The failovers that Watch started for this outage. */
 export const isStartedFor = (attempt: Attempt, { beganMs }: Outage): boolean =>

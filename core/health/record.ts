@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { conditionTypes, type ConditionType } from '../config/health.ts';
+import { probation } from '../watch/probation.ts';
 import { allVerdictStates } from '../watch/verdict.ts';
 import { countProposal, describeStreak, proposalStreak } from './proposal-streak.ts';
 import {
@@ -98,6 +99,8 @@ const recordFields = z.object({
   probe: probeState.optional(),
   /** The latest ones, oldest first. */
   shadowFailovers: z.array(shadowFailover).optional(),
+  /** What keeps the alert `NotSigning` open once the validator signs. */
+  probation: probation.optional(),
   /** The last reading of the chain's monitor. */
   reading: z
     .object({

@@ -1,4 +1,5 @@
 import { maxHandOverMs } from '../watch/excuse.ts';
+import { followProbation, relapseMs, steadyMs, type ProbationRound } from '../watch/probation.ts';
 import type { Condition, Conditions } from './reading.ts';
 import {
   applyConditions,
@@ -14,8 +15,6 @@ import { clearConditions, listConditionTypes } from './stored.ts';
 const unobservableWarningMs = 5 * 60_000;
 const unobservableCriticalMs = 20 * 60_000;
 const maxShadowFailovers = 10;
-const relapseMs = 10 * 60_000;
-const relapseDelayMs = 2 * 60_000;
 
 const describeFailing = ({ details, vantages }: ProbeState): Condition => {
   const isConfirmed = Object.values(vantages).filter(Boolean).length >= 2;
@@ -78,7 +77,7 @@ const isRelapseOver = ({ conditions }: HealthRecord, { samples }: ProbeState): b
 const getRelapseDelay = (record: HealthRecord, { atMs }: ProbeState): number => {
   const endedMs = record.shadowFailovers?.findLast((entry) => entry.endedMs)?.endedMs ?? -Infinity;
   const missing = record.conditions.find(({ type }) => type === 'MissingDuties');
-  return endedMs > (missing?.sinceMs ?? atMs) - relapseMs ? relapseDelayMs : 0;
+  return endedMs > (missing?.sinceMs ?? atMs) - relapseMs ? steadyMs : 0;
 };
 
 /** Not if operators already know of its misses. */
@@ -145,15 +144,27 @@ const updateShadowFailovers = (
   return state === 'healthy' ? failovers.with(-1, { ...last, endedMs: atMs }) : null;
 };
 
+const getProbationState = ({ state, samples }: ProbeState): ProbationRound['state'] => {
+  if (state === 'failing') return 'down';
+  if (state === 'healthy' || state === 'inactive') return 'healthy';
+  const observations = Object.values(samples.at(-1)?.observations ?? {});
+  const isMissed = state === 'suspect' && !observations.includes('signing');
+  return isMissed ? 'missed' : 'unsure';
+};
+
 export const applyVerdict = (
   record: HealthRecord,
   probe: ProbeState,
   preparation?: Preparation,
 ): HealthRecord => {
   const shadowFailovers = updateShadowFailovers(record.shadowFailovers ?? [], probe);
+  // Without a guard, nothing shows the cause.
+  const round = { state: getProbationState(probe), isExplained: false, nowMs: probe.atMs };
+  const probation = followProbation(record.probation, round);
   return {
     ...applyConditions(record, toConditions(record, probe, preparation), probe.atMs),
     ...(shadowFailovers && { shadowFailovers }),
+    ...(probation && { probation }),
     probe,
   };
 };

@@ -1,3 +1,4 @@
+import { describeProbation, findProbationEndMs } from '../watch/probation.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 
@@ -24,6 +25,7 @@ export const getHealth = ({
   watchAlive,
   isProbeOverdue,
   outage,
+  atMs,
 }: ValidatorSnapshot): { readonly health: DisplayHealth; readonly healthWhy: string } => {
   const unknown = (healthWhy: string) => ({ health: 'unknown' as const, healthWhy });
   if (readErrors.unreachable) return unknown('DynamoDB or Step Functions did not respond.');
@@ -39,5 +41,7 @@ export const getHealth = ({
   // The recorded outage is more stable than one round's verdict.
   const isUnsure = verdict === 'unobservable' || verdict === 'suspect';
   const health = isUnsure && outage?.state === 'failing' ? 'failing' : verdict;
-  return { health, healthWhy: verdictDescriptions[health] };
+  const endMs = health === 'suspect' ? findProbationEndMs(outage?.probation, atMs) : null;
+  const healthWhy = endMs === null ? verdictDescriptions[health] : describeProbation(endMs);
+  return { health, healthWhy };
 };

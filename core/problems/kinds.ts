@@ -24,21 +24,30 @@ export interface Advice {
   readonly command: string | null;
 }
 
-export interface ProblemKind {
+interface AlertRule {
+  /** From the first survey that saw it, or from the time of a request. */
+  readonly afterMs: number;
+  readonly repeatMs?: number;
+  /**
+   * Which problems with this code have one cause: all, or those with the same subject. Each request
+   * is an alert of its own.
+   */
+  readonly groupBy: 'code' | 'subject' | 'request';
+}
+
+/**
+ * `critical` is a page, `warning` a notice, and `info` only shows in the status. The survey sends a
+ * problem by its `alert`, unless the sender has a record that another function has done so.
+ */
+type Urgency =
+  | { readonly severity: 'info'; readonly alert?: undefined }
+  | { readonly severity: Exclude<Severity, 'info'>; readonly alert: AlertRule };
+
+export type ProblemKind = Urgency & {
   /** Completes "VALIDATOR is …". The survey's notes store a problem under it. */
   readonly concern: string;
   readonly level: Exclude<Level, 'calm'>;
-  /** `critical` is a page, `warning` a notice, and `info` only shows in the status. */
-  readonly severity: Severity;
   readonly runbook: string;
-  /** How the survey sends it. Without this, whatever sees it first has sent it. */
-  readonly alert?: {
-    /** From the first survey that saw it. */
-    readonly afterMs: number;
-    readonly repeatMs?: number;
-    /** Which problems with this code have one cause: all, or those with the same subject. */
-    readonly groupBy: 'code' | 'subject';
-  };
   /** The metric that counts it, so that an alarm fires even if no message can be sent. */
   readonly metric?: 'NeedsPerson' | 'GuardsSilent' | 'GuardsUnarmed' | 'StandbysNotReady';
   /** While the validator is down, it belongs to the incident of that outage. */
@@ -51,7 +60,10 @@ export interface ProblemKind {
   readonly isInspected?: boolean;
   /** For an inspected problem that is not an obstacle. */
   readonly advise?: (validator: string, subject: Subject) => Advice;
-}
+};
+
+/** A function that sees a problem first has stopped trying to send it after this time. */
+export const firstSenderMs = 20_000;
 
 const minuteMs = 60_000;
 
@@ -75,7 +87,9 @@ const notice = {
   alert: { afterMs: noticeDelaysMs.survey, repeatMs: dayMs, groupBy: 'subject' },
 } as const;
 
-const toProblemKind = ({ seenBy, runbook = obstacleRunbook }: ObstacleKind): ProblemKind => ({
+type ObstacleRow = ProblemKind & { readonly alert: AlertRule };
+
+const toProblemKind = ({ seenBy, runbook = obstacleRunbook }: ObstacleKind): ObstacleRow => ({
   concern: 'not ready to fail over',
   level: 'look',
   severity: 'warning',
@@ -88,16 +102,15 @@ const toProblemKind = ({ seenBy, runbook = obstacleRunbook }: ObstacleKind): Pro
 
 const obstacles = Object.fromEntries(
   obstacleCodes.map((code) => [code, toProblemKind(obstacleKinds[code])]),
-) as Record<ObstacleCode, ProblemKind>;
+) as Record<ObstacleCode, ObstacleRow>;
 
 const kinds = {
   // The state of the validator. It has at most one of these.
-  /** The workflow pages. */
   AwaitingAnswer: {
+    ...page,
     concern: 'waiting for an answer',
-    level: 'act',
-    severity: 'critical',
     runbook: 'ApprovalWaiting',
+    alert: { afterMs: firstSenderMs, groupBy: 'request' },
   },
   KeptDown: {
     ...page,
@@ -107,12 +120,11 @@ const kinds = {
     ignoresPause: true,
   },
   Unreadable: { ...page, concern: 'unreadable', metric: 'NeedsPerson' },
-  /** The alarm TableUnsafe pages. */
   TableRestored: {
+    ...page,
     concern: 'in a restored table',
-    level: 'act',
-    severity: 'critical',
     runbook: 'TableUnsafe',
+    alert: { ...page.alert, groupBy: 'code' },
   },
   Moving: { ...statusOnly, concern: 'failing over', runbook: 'ValidatorFailing' },
   Down: {
@@ -124,19 +136,8 @@ const kinds = {
   },
   Stuck: { ...page, concern: 'stuck', metric: 'NeedsPerson', joinsOutage: true },
   MissingSignatures: { ...statusOnly, concern: 'missing signatures', runbook: 'ValidatorFailing' },
-  /** Watch pages about this and the next. */
-  Halted: {
-    concern: 'on a halted chain',
-    level: 'look',
-    severity: 'critical',
-    runbook: 'ChainUnobservable',
-  },
-  Unobservable: {
-    concern: 'out of sight',
-    level: 'look',
-    severity: 'critical',
-    runbook: 'ChainUnobservable',
-  },
+  Halted: { ...page, concern: 'on a halted chain', level: 'look', runbook: 'ChainUnobservable' },
+  Unobservable: { ...page, concern: 'out of sight', level: 'look', runbook: 'ChainUnobservable' },
   StateUnknown: { ...statusOnly, concern: 'in an unknown state', runbook: 'WatcherSilent' },
   Recovered: { ...statusOnly, concern: 'recovered', level: 'note', runbook: 'ApprovalWaiting' },
 

@@ -1,4 +1,5 @@
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
+import { hasFailedDuring } from '../failover/endings.ts';
 import { isDrainMove } from '../failover/execution-names.ts';
 import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
 import type { ExecutionName } from '../safety/ids.ts';
@@ -58,6 +59,9 @@ const chooseCommand = (
   return isRetried ? `baton explain ${last.execution}` : `baton failover ${validator}`;
 };
 
+const describeAttempt = ({ execution, end }: Attempt): string =>
+  `Tried ${execution}: ${end?.what ?? 'It stopped before its end.'}`;
+
 const describeStoppedMembers = (
   { validator, pause }: ValidatorSnapshot,
   nodes: readonly NodeView[],
@@ -103,8 +107,7 @@ const describeStall = (
   const watermarkAdvice = lowering && afterResume(snapshot, lowering);
   const distress = holder?.current?.distress;
   const wayOut = adviseUnfenceable(snapshot);
-  const attempt =
-    last && `Tried ${last.execution}: ${last.end?.what ?? 'It stopped before its end.'}`;
+  const attempt = last && describeAttempt(last);
   if (lockout) {
     const text = [attempt, lockout.text, wayOut?.text].filter(Boolean).join(' ');
     return {
@@ -155,8 +158,22 @@ const describeMove = (
     return { code: 'Moving', level: 'note', text, command: explain };
   }
   const wayOut = adviseUnfenceable(snapshot);
-  const text = ['A failover is running.', wayOut?.text].filter(Boolean).join(' ');
-  return { code: 'Moving', text, command: wayOut?.command ?? explain };
+  const next = ['A failover is running.', wayOut?.text].filter(Boolean).join(' ');
+  const command = wayOut?.command ?? explain;
+  const outage = getOngoingOutage(snapshot.outage);
+  const failed = outage && snapshot.attempts.find((attempt) => hasFailedDuring(attempt, outage));
+  // After one failure, a retry is no reason to expect that the validator will sign again by itself.
+  if (!failed || (health !== 'failing' && health !== 'halted')) {
+    return { code: 'Moving', text: next, command };
+  }
+  const happened = describeAttempt(failed);
+  return {
+    code: health === 'failing' ? 'Down' : 'Stuck',
+    level: snapshot.pause ? 'look' : 'act',
+    text: `${happened} ${next}`,
+    command,
+    parts: { happened, next },
+  };
 };
 
 /** Null if the validator signs and no failover is running. */

@@ -15,7 +15,7 @@ import type { NodeId, ValidatorId, ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { Silence } from '../watch/holder-health.ts';
 import type { Outage } from '../watch/outage.ts';
-import type { VerdictState } from '../watch/verdict.ts';
+import type { Sample, VerdictState } from '../watch/verdict.ts';
 import type { CompanionSnapshot } from '../guard/companions.ts';
 import type { TrackedProblem } from './survey-notes.ts';
 
@@ -36,6 +36,8 @@ export interface ValidatorSnapshot extends PlacementFacts {
    * Watch's last verdict, or null if Watch was not seen running or its verdict could not be read.
    */
   readonly verdict: VerdictState | null;
+  /** The probes behind that verdict, unless it is healthy. */
+  readonly samples?: readonly Sample[] | undefined;
   readonly dutyHealth?: StoredHealth | undefined;
   /** Whether Watch is running, or null if its item does not show that. */
   readonly watchAlive: boolean | null;

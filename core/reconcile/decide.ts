@@ -14,7 +14,7 @@ import {
   listUnrecordedEnds,
   type ExecutionStatuses,
 } from './executions.ts';
-import { evaluateSample, type Sample, type VerdictState } from '../watch/verdict.ts';
+import { isOutOfSight, type Sample, type VerdictState } from '../watch/verdict.ts';
 import { decideWithdrawal, type WithdrawAction, type Withdrawal } from './withdrawal.ts';
 
 /**
@@ -94,16 +94,6 @@ export interface Decision {
   readonly actions: readonly Action[];
 }
 
-/** How many consecutive unobservable rounds trigger a page. */
-export const unobservableRounds = 6;
-
-/** Includes misses that too few vantages can confirm, for which no failover starts. */
-const isUnobservable = ({ samples, config }: Observed): boolean =>
-  samples.length >= unobservableRounds &&
-  samples
-    .slice(-unobservableRounds)
-    .every((sample) => evaluateSample(sample, config.policy.verdict) === 'unobservable');
-
 const wait = (reason: Reason, message: string): Decision => ({ reason, message, actions: [] });
 
 /** A chain that halted together with the validator may be waiting for it. */
@@ -127,7 +117,7 @@ const shouldPage = (observed: Observed): boolean => {
   return (
     (verdict === 'failing' && isAlertOnly(config) && observed.excuse !== 'HandOver') ||
     verdict === 'halted' ||
-    (isUnobservable(observed) && !observed.holderDown && !isAsking)
+    (isOutOfSight(observed.samples, config.policy.verdict) && !observed.holderDown && !isAsking)
   );
 };
 

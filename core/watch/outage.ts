@@ -3,7 +3,13 @@ import { hashJson } from '../canonical.ts';
 import { reportNotes, getGuardLiveness, estimateReportAge } from '../guard/report-age.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { gap } from './gap.ts';
-import { type Observation, type StoredVerdictState, verdictStates } from './verdict.ts';
+import { probation } from './probation.ts';
+import {
+  type Observation,
+  type StoredVerdictState,
+  unobservableRounds,
+  verdictStates,
+} from './verdict.ts';
 
 /** What Watch records for operators while a validator is unhealthy. The last outage is kept. */
 
@@ -34,6 +40,10 @@ export const outage = z.object({
   recoveries: z.record(z.string(), z.number().nullable()).optional(),
   /** The newest signature that Watch has seen, before this outage or during it. */
   lastSigned: z.number().optional(),
+  /** What keeps it open once the validator signs. Absent after a move. */
+  probation: probation.optional(),
+  /** The term in which it began, or 0 if a move was under way. */
+  term: z.number().optional(),
   /** During a hand-over: when the first holder was last seen getting ready. */
   readyingMs: z.number().optional(),
   /** Why Watch leaves the holder alone for now. */
@@ -84,8 +94,8 @@ export const outageStages = {
   penalty: 5,
 } as const;
 
-/** As many checks as Watch takes before it reports that it cannot observe the chain. */
-const recentChecks = 6;
+/** The verdicts about which Watch pages. */
+export type PagedState = 'unobservable' | 'halted' | 'failing';
 
 /**
  * A round without a new block is inconclusive and changes the verdict. Operators should still see
@@ -93,7 +103,7 @@ const recentChecks = 6;
  */
 const staysDown = (before: Outage | undefined, { checks }: OutageRound): boolean => {
   const lastConclusive = checks
-    .slice(-recentChecks)
+    .slice(-unobservableRounds)
     .findLast((observation) => observation !== 'unobservable');
   return before?.state === 'failing' && lastConclusive === 'failing';
 };

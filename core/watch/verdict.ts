@@ -49,6 +49,16 @@ export const evaluateSample = (sample: Sample, rule: Rule): Observation => {
   return 'unobservable';
 };
 
+/** How many consecutive unobservable rounds trigger a page. */
+export const unobservableRounds = 6;
+
+/** Includes misses that too few vantages can confirm, for which no failover starts. */
+export const isOutOfSight = (samples: readonly Sample[], rule: Rule): boolean =>
+  samples.length >= unobservableRounds &&
+  samples
+    .slice(-unobservableRounds)
+    .every((sample) => evaluateSample(sample, rule) === 'unobservable');
+
 const countTrailing = (rounds: readonly Observation[], observation: Observation): number => {
   const last = rounds.findLastIndex((value) => value !== observation);
   return rounds.length - 1 - last;

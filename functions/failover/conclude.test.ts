@@ -19,9 +19,8 @@ import {
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { wording, errorNamed } from '../../test/support/message-matchers.ts';
+import { sendDeferredAlerts } from '../alerts/deferred-alerts.ts';
 import { conclude } from './conclude.ts';
-
-const attributes = { scope: JSON.stringify({ chain: 'cometbft hub', validators: [v] }) };
 
 const end = (
   world: FakeWorld,
@@ -64,8 +63,6 @@ test.each([
   expect(await end(world)).toEqual({
     sentence: wording('amber hangs.'),
     who,
-    runbookLine: expect.stringContaining('FailoverFailed.md') as string,
-    attributes,
     next: `baton ${command} hub-1`,
   });
 });
@@ -80,8 +77,9 @@ test.each([
   const outage = makeOutage({ backMs });
   await world.records.journal.writeOutage(v, homeVantage, outage, never);
   const cause = { kind: 'verdict', by: watchPrincipal, reason: 'It is down.' } as const;
-  const paging = await end(world, name, { cause });
-  expect(paging.attributes?.['page']).toBe(isResolved ? getOutagePage(v, outage) : undefined);
+  await end(world, name, { cause, refusal: name === 'Refused' ? 'NoCandidate' : null });
+  const pages = world.published.map(({ page }) => page);
+  expect(pages).toEqual([isResolved ? getOutagePage(v, outage) : undefined]);
 });
 
 test.each([
@@ -104,7 +102,9 @@ test.each([
     );
     const outage = makeOutage({ state, backMs: startedMs + backAfterMs });
     await journal.writeOutage(v, homeVantage, outage, never);
-    expect((await end(world, name, { cause })).repeated ?? false).toBe(isQuiet);
+    const refusal = name === 'Refused' ? 'NoCandidate' : null;
+    expect(await end(world, name, { cause, refusal })).toMatchObject({ repeated: true });
+    expect(world.published).toHaveLength(isQuiet ? 0 : 1);
   },
 );
 
@@ -120,8 +120,8 @@ test('records the attempt once, and resolves the page of its open approval reque
   const world = new FakeWorld();
   world.approvals.set('a'.repeat(32), makeApproval());
   await end(world, 'Expired');
-  expect(world.notices).toEqual([wording('hub-1')]);
   await end(world, 'Expired');
+  expect(world.published.map(({ kind }) => kind)).toEqual(['answered', 'ended']);
   expect(await world.records.journal.readAttempts(v)).toMatchObject([
     { askedBy: robin, end: { name: 'Expired', answeredBy: ['alex'], downMs: null } },
   ]);
@@ -144,7 +144,7 @@ test.each([
   expect(attempt?.end?.code).toBe(code);
 });
 
-test('says when Baton tries again, and marks a retry that ends like the try before it', async () => {
+test('says when Baton tries again, and pages about no retry that ends like the try before it', async () => {
   const world = Object.assign(new FakeWorld(), { lease: fencing() });
   await world.recordRound();
   const cause = { kind: 'verdict', by: 'watch', reason: 'Failing.' } as const;
@@ -152,12 +152,43 @@ test('says when Baton tries again, and marks a retry that ends like the try befo
   expect(first).toEqual({
     sentence: wording('amber', formatUtc(world.clock.epochMs() + 2_000)),
     who: wording('amber'),
-    runbookLine: expect.stringContaining('FailoverFailed.md') as string,
     next: 'baton apply validators.yaml',
-    attributes,
+    repeated: true,
   });
   const execution = run('hub-1.t2.again-1');
   expect(await end(world, 'Unfenceable', { cause, execution })).toMatchObject({ repeated: true });
+  expect(world.published).toMatchObject([
+    {
+      kind: 'ended',
+      execution: 'one',
+      scope: { chain: 'cometbft hub', validators: [v] },
+      message: expect.stringContaining('\nNext: baton apply validators.yaml') as string,
+      runbook: 'FailoverFailed',
+    },
+  ]);
+});
+
+test('pages about a retry if the page about the try before it was lost', async () => {
+  const world = Object.assign(new FakeWorld(), { lease: fencing() });
+  await world.records.journal.writeOutage(v, homeVantage, makeOutage(), never);
+  const cause = { kind: 'verdict', by: 'watch', reason: 'Failing.' } as const;
+  world.down.add('sns');
+  await world.clock.run(end(world, 'Unfenceable', { cause }));
+  world.down.clear();
+  await end(world, 'Unfenceable', { cause, execution: run('hub-1.t2.again-1') });
+  expect(world.published).toMatchObject([{ execution: 'hub-1.t2.again-1', closes: [] }]);
+});
+
+test('defers what Survey would not find again, and the survey sends it once', async () => {
+  const world = new FakeWorld();
+  world.down.add('sns');
+  expect(await world.clock.run(end(world, 'RejoinFailed'))).toMatchObject({ repeated: true });
+  await sendDeferredAlerts(world.deps(), never);
+  world.down.clear();
+  await sendDeferredAlerts(world.deps(), never);
+  await sendDeferredAlerts(world.deps(), never);
+  const sent = world.published.map(({ kind, over = false }) => `${kind} ${over}`);
+  expect(sent.toSorted()).toEqual(['ended false', 'ended true']);
 });
 
 test('closes a withdrawn request, so that a late approval fails, and frees its hourly slot', async () => {

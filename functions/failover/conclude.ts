@@ -1,27 +1,16 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';
-import { getNoticeAttributes } from '../../core/approvals/notice.ts';
-import { formatRunbookLine } from '../../core/approvals/runbook.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { isReportedByDrain } from '../../core/drain/moves.ts';
-import {
-  createAttempt,
-  repeatsEarlierEnd,
-  truncateText,
-  upsertAttempt,
-} from '../../core/failover/attempts.ts';
+import { createAttempt, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
 import { parseCommand } from '../../core/compat/legacy-text.ts';
-import { isFailure } from '../../core/failover/endings.ts';
+import { isFailure, pagesOperator } from '../../core/failover/endings.ts';
 import { getPrincipalName, isSelfApproval } from '../../core/safety/approval.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
-import { epochMs } from '../../core/safety/time.ts';
+import { durationMs, epochMs } from '../../core/safety/time.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { measureDowntimeMs } from '../../core/view/downtime.ts';
-import {
-  addressFailure,
-  buildMoveReport,
-  isObsoleteRefusal,
-} from '../../core/alerts/ending-notice.ts';
+import { isObsoleteRefusal, type Conclusion } from '../../core/alerts/ending-notice.ts';
 import { getOutlook } from '../../core/problems/outlook.ts';
 import { getScope } from '../../core/alerts/scope.ts';
 import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
@@ -29,13 +18,14 @@ import { buildValidatorStatus } from '../../core/view/status.ts';
 import { adviseUnfenceable } from '../../core/problems/way-out.ts';
 import { replaceIdsWithNames } from '../../core/format.ts';
 import { describeStateFailure } from '../../core/view/format.ts';
+import { sendOrDefer, type DeferDeps } from '../alerts/deferred-alerts.ts';
 import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from './contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { joinIncidentPage } from './incident-page.ts';
 import { buildClosingNotice } from './open-approval.ts';
+import { reportFailure, reportMove } from './report-ending.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
 
 /** Makes a late decision fail, and frees the hourly slot of an execution that moved nothing. */
@@ -64,11 +54,38 @@ const wasSelfApproved = (
     (decision) => isSelfApproval(decision, open.requester),
   );
 
+/** @param snapshot as it will be once this execution has ended. */
+const describeEnd = (
+  snapshot: ValidatorSnapshot,
+  { summary, next, isBack }: { summary: string; next: string; isBack: boolean },
+): Conclusion => {
+  const status = buildValidatorStatus(snapshot);
+  const { signer: who, outage } = status;
+  if (isBack) return { sentence: summary, who, next };
+  const [topFinding] = status.remarks;
+  const [, subcommand] = parseCommand(next);
+  const isGenericAdvice = subcommand === 'status' || subcommand === 'failover';
+  const urgent = topFinding?.level === 'act' ? topFinding.command : null;
+  const advice = urgent && parseCommand(urgent)[0] === 'baton' ? urgent : next;
+  const outlook = snapshot.running.length > 0 ? null : getOutlook(snapshot, status);
+  return {
+    sentence: [summary, outage, outlook?.message, adviseUnfenceable(snapshot)?.text]
+      .filter(Boolean)
+      .join(' '),
+    who,
+    next: isGenericAdvice ? advice : next,
+  };
+};
+
+/** The state waits 15 s for this function. */
+const maxSendingMs = 11_000;
+
 /** Records how an execution ended, and reports who may sign and which command to run next. */
 export const conclude: Task<
   typeof contract,
-  keyof SnapshotSources | 'notify' | 'limits' | 'metrics' | 'runbooks'
+  keyof SnapshotSources | keyof DeferDeps | 'limits' | 'metrics'
 > = async (input, deps, signal) => {
+  const sendSignal = AbortSignal.any([signal, deps.clock.timeout(durationMs(maxSendingMs))]);
   const { validator, execution, thrown } = input;
   // First, so that the alarm fires even if the table is unreachable.
   if (isFailure({ name: input.end, code: input.refusal ?? thrown?.error })) {
@@ -105,61 +122,33 @@ export const conclude: Task<
   const { open } = snapshot;
   if (open?.execution === execution && open.state === 'pending' && isAnnounced(open)) {
     const scope = snapshot.config && { scope: getScope(snapshot.config) };
-    await deps.notify.send({ ...buildClosingNotice(open, summary), ...scope }, signal);
+    const notice = { ...buildClosingNotice(open, summary), ...scope };
+    await sendOrDefer(deps, { key: open.id, notice }, signal, sendSignal);
   }
   const started = snapshot.attempts.find((entry) => entry.execution === execution);
   const recorded = { ...attempt, ...started, end };
-  const report = buildMoveReport(snapshot, recorded);
-  if (report) await deps.notify.send(report, signal);
+  await reportMove(deps, { snapshot, attempt: recorded }, { signal, sendSignal });
 
-  // The snapshot as it will be once this execution has ended.
   const finalSnapshot = {
     ...snapshot,
     attempts: upsertAttempt(snapshot.attempts, attempt),
     running: snapshot.running.filter((name) => name !== execution),
     claimRunning: snapshot.claimRunning && snapshot.lease?.claim !== execution,
   };
-  const status = buildValidatorStatus(finalSnapshot);
-  const { signer, outage } = status;
-  const [topFinding] = status.remarks;
   // Watch may not have seen the new signatures yet.
   const sawSignatures =
     finalSnapshot.lease?.claim === execution || input.end === 'Done' || input.end === 'Withdrawn';
   const isBack = sawSignatures && finalSnapshot.lease?.phase === 'HELD';
-  const repeated =
-    isReportedByDrain(attempt, snapshot.lease) ||
-    isObsoleteRefusal(snapshot, recorded) ||
-    (!isBack && repeatsEarlierEnd(finalSnapshot.attempts, execution));
-  const joined = repeated
-    ? { repeated }
-    : await joinIncidentPage(deps, { snapshot, attempt, cause: input.cause, isBack }, signal);
-  const address = addressFailure(snapshot, attempt, {
-    isBack,
-    isMachineLost: 'incident' in joined,
-  });
-  const paging = {
-    ...joined,
-    attributes: getNoticeAttributes(address),
-    runbookLine: formatRunbookLine('FailoverFailed', deps.runbooks),
-  };
-  if (isBack) {
-    const downtime = end.downMs === null ? {} : { downMs: end.downMs };
-    return { sentence: summary, who: signer, next: end.next, ...downtime, ...paging };
+  const conclusion = describeEnd(finalSnapshot, { summary, next: end.next, isBack });
+  const output = { ...conclusion, ...(isBack && end.downMs !== null && { downMs: end.downMs }) };
+  if (isReportedByDrain(attempt, snapshot.lease) || isObsoleteRefusal(snapshot, recorded)) {
+    return { ...output, repeated: true };
   }
-
-  const [, subcommand] = parseCommand(end.next);
-  const isGenericAdvice = subcommand === 'status' || subcommand === 'failover';
-  const urgent = topFinding?.level === 'act' ? topFinding.command : null;
-  const advice = urgent && parseCommand(urgent)[0] === 'baton' ? urgent : end.next;
-  const outlook = finalSnapshot.running.length > 0 ? null : getOutlook(finalSnapshot, status);
-  return {
-    sentence: [summary, outage, outlook?.message, adviseUnfenceable(finalSnapshot)?.text]
-      .filter(Boolean)
-      .join(' '),
-    who: signer,
-    next: isGenericAdvice ? advice : end.next,
-    ...paging,
-  };
+  const wentOnward = started?.move?.unsettled?.execution === execution;
+  if (!pagesOperator({ ...input, wentOnward })) return output;
+  const ending = { snapshot: finalSnapshot, attempt, cause: input.cause, conclusion, isBack };
+  const isReported = await reportFailure(deps, ending, { signal, sendSignal });
+  return { ...output, ...(isReported && { repeated: true }) };
 };
 
 export const handler = createStepHandler({ name: 'Conclude', ...contract }, conclude, {
@@ -170,8 +159,9 @@ export const handler = createStepHandler({ name: 'Conclude', ...contract }, conc
   workflow: make.workflow,
   tableCheck: make.tableCheck,
   watchShards: make.watchShards,
+  randomHex: make.randomHex,
   notify: make.notify,
+  outbox: make.outbox,
   limits: make.limits,
   metrics: make.metrics,
-  runbooks: make.runbooks,
 });

@@ -367,18 +367,7 @@ export const conclude = {
     next: z.string(),
     /** The downtime, if the validator was down and signs again. */
     downMs: z.number().optional(),
-    /**
-     * Operators are not paged: an earlier try, or another validator of the same lost machine, ended
-     * like this, or the refused failover is no longer needed.
-     */
+    /** The workflow need not publish this ending: the sender has it, or it needs no page. */
     repeated: z.literal(true).optional(),
-    /** Further attributes of the notice, if the workflow sends one. */
-    attributes: z.record(z.string(), z.string()).optional(),
-    /** The last line of that notice. */
-    runbookLine: z.string().optional(),
-    /** Set if the notice belongs to the page about a lost machine. */
-    incident: z
-      .strictObject({ page: z.string(), subject: z.string().max(100), intro: sentence })
-      .optional(),
   }),
 };

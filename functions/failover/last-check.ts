@@ -19,6 +19,8 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { reportsFailure } from '../../core/watch/halted-chain.ts';
+import { getOngoingOutage } from '../../core/watch/outage.ts';
+import { isRelapsing } from '../../core/watch/probation.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
 import {
@@ -227,7 +229,13 @@ const checkApprovedFailover = async (
     const waitsFor = await findHaltCause(deps, { config, verdict, lease, reports: before }, signal);
     const report = await deps.records.readReport(config.id, plan.holder, signal);
     const isSilent = report?.sequence === before[plan.holder]?.sequence;
-    const refusal = checkStillFailing(plan, { verdict: verdict.state, waitsFor, report, isSilent });
+    const refusal = checkStillFailing(plan, {
+      verdict: verdict.state,
+      waitsFor,
+      report,
+      isSilent,
+      isRelapsing: isRelapsing(getOngoingOutage(outage)?.probation, deps.clock.epochMs()),
+    });
     if (refusal) throw refusal;
   }
   const obstacle = findObstacle(verdict, outage);

@@ -5,12 +5,12 @@ import { isPending } from '../../core/approvals/decision.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
+import { sendOrDefer, type DeferDeps } from '../alerts/deferred-alerts.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { readRequestScope } from '../queries/request-scope.ts';
 
-export type ApprovalRequestDeps =
-  'clock' | 'records' | 'approvals' | 'workflow' | 'taskCanceller' | 'notify';
+export type ApprovalRequestDeps = keyof DeferDeps | 'approvals' | 'workflow' | 'taskCanceller';
 
 /** Each lost race means that another request or decision was written in between. */
 const maxAttempts = 12;
@@ -58,15 +58,13 @@ const replaceRequest = async (
   // If it is already closed, an earlier attempt closed it and got no further.
   if (open.state === 'pending' && !(await deps.approvals.close(open, signal))) return false;
   const scope = await readRequestScope(deps, open, signal);
+  const message = `The request of ${execution} replaces it.`;
+  const notice = { ...buildClosingNotice(open, message), ...scope };
   await Promise.all([
     open.execution === execution
       ? undefined
       : deps.taskCanceller.sendReplaced(open.token, execution, signal),
-    isAnnounced(open) &&
-      deps.notify.send(
-        { ...buildClosingNotice(open, `The request of ${execution} replaces it.`), ...scope },
-        signal,
-      ),
+    isAnnounced(open) && sendOrDefer(deps, { key: open.id, notice }, signal),
   ]);
   return true;
 };

@@ -117,8 +117,8 @@ describe('an approval request is stored and announced', () => {
   test.each([true, false])('when the topic rejects it and Slack is up: %s', async (up) => {
     const world = withSlack();
     world.slack.up = up;
-    const deps = { ...world.deps(), notify: { send: async () => false } };
-    const { sentence } = await requestApproval(approval, deps, never, () => 10_000);
+    world.down.add('sns');
+    const { sentence } = await world.clock.run(request(world));
     expect(sentence).toEqual(wording(900));
   });
   test('but not when there is no approver', async () => {

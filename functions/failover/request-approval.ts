@@ -2,15 +2,11 @@ import { createHash } from 'node:crypto';
 import type { z } from 'zod';
 import { joinRequestText } from '../../core/compat/stored-request.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';
-import { pluralize } from '../../core/format.ts';
-import type { Notice } from '../../core/approvals/notice.ts';
-import { formatRequestLine } from '../../core/approvals/request-lines.ts';
 import { maxRequestLength, noPowerCut, type RequestText } from '../../core/request-text.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Batch } from '../../core/failover/requests/batch.ts';
-import type { Incident } from '../../core/failover/fencing/incident.ts';
 import { describeSharing } from '../../core/failover/fencing/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { noToken, type ApprovalRecord } from '../../core/safety/approval.ts';
@@ -18,17 +14,16 @@ import { getThrowawayApprovalId } from '../../core/self-test/approval.ts';
 import { isThrowaway } from '../../core/self-test/ids.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
 import { describeBatch } from '../../core/view/batch.ts';
-import { describePendingRequest } from '../../core/problems/pending-request.ts';
+import { firstSenderMs } from '../../core/problems/kinds.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import {
   describeAttestationRequest,
   describePlanRequest,
   describePowerCutRequest,
 } from '../../core/view/request.ts';
-import { getScope } from '../../core/alerts/scope.ts';
-import { outageStages } from '../../core/watch/outage.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
-import { describeLoss, formatIncidentTitle } from '../../core/alerts/incident.ts';
-import { findLostMachine } from '../queries/incident.ts';
+import { buildRequestAlert, findRequestAddress } from '../alerts/request-alert.ts';
+import { retrySending, sendUnclaimed } from '../alerts/send-alert.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { requireConfig } from '../queries/validator.ts';
 import { requestApproval as contract } from './contract.ts';
@@ -43,7 +38,6 @@ import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.t
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { describeKeyRisk } from './request-keys.ts';
 import { readStopLosses, withStopLosses } from './request-losses.ts';
-import { findOutagePage } from './request-page.ts';
 import { createStepHandler } from '../middleware/throwaway.ts';
 
 interface RequestFacts {
@@ -200,26 +194,26 @@ const buildRecord = async (
   };
 };
 
-/** The request of a lost machine is also the page about that machine. */
-const addressNotice = (
-  { id, purpose, validator, batch }: ApprovalRecord,
-  {
-    config,
-    incident,
-    outagePage,
-  }: { config: ValidatorConfig; incident: Incident | undefined; outagePage: string | undefined },
-): Pick<Notice, 'subject' | 'page' | 'stage' | 'scope' | 'severity'> => {
-  const stage = outageStages[purpose];
-  if (incident) {
-    const subject = `Baton: ${purpose} needed, ${formatIncidentTitle(incident)}`;
-    return { subject, page: incident.page, stage, severity: 'critical' };
-  }
-  const moved = batch ? `a list of ${pluralize(batch.moves, 'move')}` : validator;
-  return {
-    subject: `Baton: ${purpose} needed for ${moved}`,
-    ...(outagePage === undefined ? { page: id } : { page: outagePage, stage }),
-    ...(!batch && { scope: getScope(config) }),
+/** Survey sends the request if this fails. */
+const sendRequest = (
+  deps: Pick<Deps, RequestDeps>,
+  { id, alert }: { readonly id: string; readonly alert: ReturnType<typeof buildRequestAlert> },
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const limited = AbortSignal.any([signal, deps.clock.timeout(durationMs(firstSenderMs))]);
+  let isRetry = false;
+  const send = async (): Promise<boolean> => {
+    // An approver may have answered in Slack, and nothing would close a page that follows that.
+    if (isRetry) {
+      const latest = await deps.approvals
+        .read(id, limited)
+        .catch(logAndReturn('Reading the request', undefined));
+      if (latest && latest.state !== 'pending') return true;
+    }
+    isRetry = true;
+    return sendUnclaimed(deps, alert, limited);
   };
+  return retrySending(deps, send, limited);
 };
 
 /** Stores the approval request and notifies the approvers. */
@@ -228,17 +222,11 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
   const { config } = await requireConfig(deps, plan.validator, signal);
   const seconds =
     input.purpose === 'power' ? Math.ceil(config.policy.approvalMs / 1_000) : input.seconds;
-  const [own, incident, outagePage] = await Promise.all([
+  const [own, address] = await Promise.all([
     buildRecord(deps, { config, input, seconds }, signal),
-    plan.cause.kind === 'operator' ? undefined : findLostMachine(deps, config, plan.holder, signal),
-    plan.cause.kind === 'operator'
-      ? undefined
-      : findOutagePage(
-          deps,
-          { ...plan, purpose: input.purpose === 'attestation' ? 'attestation' : 'approval' },
-          signal,
-        ),
+    findRequestAddress(deps, { config, holder: plan.holder, requester: plan.cause.by }, signal),
   ]);
+  const incident = address.machine?.incident;
   const isShared = incident && (own.batch !== undefined || input.purpose === 'power');
   const record = isShared ? await electRequest(deps, { incident, record: own }, signal) : own;
   if (!record)
@@ -262,38 +250,26 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
 
   // The time left is rounded down, so a later reading would show 15 minutes as 14.
   const nowMs = record.createdAtMs ?? deps.clock.epochMs();
-  const request = describePendingRequest({ config }, record, nowMs);
-  const lines = [
-    incident && !record.batch ? describeLoss(incident) : undefined,
-    ...request.lines.map(formatRequestLine),
-    `Next: ${request.command}   (or: ${request.deny})`,
-    status && `Status: ${status}`,
-  ];
-  const notice = {
-    kind: 'waiting' as const,
-    validator: plan.validator,
-    execution: plan.execution,
-    ...addressNotice(record, { config, incident, outagePage }),
-    message: lines.filter(Boolean).join('\n'),
-    runbook: 'ApprovalWaiting',
-  };
+  const alert = buildRequestAlert(record, { config, address, status, nowMs });
   const message = buildSlackMessage(record, {
     nowMs,
     status,
     link: buildExecutionUrl(deps.stateMachine, record.execution),
   });
-  const [sent, posted] = await Promise.all([
-    deps.notify.send(notice, signal),
-    deps.slack.post(message, signal),
-    purpose === 'attestation' ? recordBaselineProbe(deps, record, signal) : undefined,
-  ]);
-  // The request is already stored and announced. If this write fails, a button click still
-  // identifies its own message.
-  if (posted) {
+  const post = async (): Promise<boolean> => {
+    const posted = await deps.slack.post(message, signal);
+    if (!posted) return false;
+    // If this write fails, a button click still identifies its own message.
     await deps.slackThreads
       .add(plan.execution, { ...posted, approval: id }, signal)
       .catch(logAndReturn('Storing the location of the Slack message', undefined));
-  }
+    return true;
+  };
+  const [sent, posted] = await Promise.all([
+    sendRequest(deps, { id, alert }, signal),
+    post(),
+    purpose === 'attestation' ? recordBaselineProbe(deps, record, signal) : undefined,
+  ]);
   return {
     approvalId: id,
     sentence: `Waiting up to ${seconds} s for the ${purpose}${sent || posted ? '' : '; the message could not be sent'}.`,
@@ -311,7 +287,9 @@ export const handler = createStepHandler(
     workflow: make.workflow,
     taskCanceller: make.taskCanceller,
     approvals: make.approvals,
+    randomHex: make.randomHex,
     notify: make.notify,
+    outbox: make.outbox,
     slack: make.slack,
     slackThreads: make.slackThreads,
     stateMachine: make.stateMachine,

@@ -81,7 +81,7 @@ export interface Deps {
   readonly alertTests: Pick<AlertTests, 'read' | 'begin' | 'recordRelayResults'>;
   readonly relay: Relay;
   readonly outbox: Pick<Outbox, keyof Outbox>;
-  readonly relayLog: Pick<RelayLog, 'takenBy' | 'listPaged' | 'note'>;
+  readonly relayLog: Pick<RelayLog, 'takenBy' | 'note'>;
   /** An alarm that may start a failover is named with this prefix followed by the validator id. */
   readonly alarmPrefix: string;
   /** How many validators get their own metrics. Limited because each metric is billed. */

@@ -62,7 +62,11 @@ const listExceptions = (
   { records, settings, keys, tableCheck }: StepDeps,
   kind: string | undefined,
 ): Partial<Deps> => ({
-  records: requireFixedConfig(records),
+  records: {
+    ...requireFixedConfig(records),
+    // It must leave no item behind.
+    sentAlerts: { read: (...args) => records.sentAlerts.read(...args), write: async () => true },
+  },
   // Whatever the stack's parameters are, both moves run, and the second needs an approval.
   ...(settings && {
     settings: { ...settings, dryRun: false, approvalRequired: kind === 'failover' },

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { isDrainMove } from '../../core/failover/execution-names.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
@@ -33,7 +34,9 @@ export const announceEnd = async (
 ): Promise<AnnounceResult> => {
   const { name, status } = detail;
   if (isThrowaway(name)) return { posted: 0, edited: 0, sentence: `${name} is a self-test.` };
-  const edited = await refreshMessages(name, deps, signal, true);
+  const edited = await refreshMessages(name, deps, signal, true).catch(
+    logAndReturn(`Updating the messages of ${name}`, 0),
+  );
   // Watch reports a drain's progress, and a failure that needs attention sends its own notice.
   if (isDrainMove(name) && status === 'SUCCEEDED') {
     return { posted: 0, edited, sentence: `${name} is one move of a list, which Watch reports.` };

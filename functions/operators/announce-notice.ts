@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { toAlert, type Alert } from '../../adapters/alerts/alert.ts';
 import { slackIntervalMs } from '../../adapters/alerts/slack.ts';
 import { slackOutbox } from '../../adapters/aws/stores/outbox.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { noticeKinds } from '../../core/approvals/notice.ts';
@@ -52,7 +53,10 @@ const findThread = async (
 ): Promise<SlackMessageRef | undefined> => {
   if (subject.execution !== undefined) return findExecutionThread(subject.execution, deps, signal);
   const validator = validatorId.safeParse(subject.validator).data;
-  const waiting = validator && (await deps.approvals.waiting(validator, signal));
+  if (!validator) return undefined;
+  const waiting = await deps.approvals
+    .waiting(validator, signal)
+    .catch(logAndReturn(`Reading the request of ${validator}`, undefined));
   return waiting && isOpen(waiting, { nowMs: deps.clock.epochMs() })
     ? findExecutionThread(waiting.execution, deps, signal)
     : undefined;

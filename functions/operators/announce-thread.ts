@@ -5,6 +5,7 @@ import { parseValidatorFromExecution } from '../../core/failover/execution-names
 import { isPending } from '../../core/approvals/decision.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';
 import { BatonError } from '../../core/errors.ts';
+import { firstSenderMs } from '../../core/problems/kinds.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { type SlackMessage, buildSlackMessage } from '../../core/slack/message.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
@@ -61,19 +62,22 @@ export const postAndRecord = async (
   return isTaken;
 };
 
-/** The first Slack message of an execution, which is the root of its thread. */
+/** The first Slack message of an execution, which is the root of its thread. Never rejects. */
 export const findExecutionThread = async (
   execution: string,
   { slackThreads }: AnnounceDeps,
   signal: AbortSignal,
 ): Promise<SlackMessageRef | undefined> => {
-  const [first] = (await slackThreads.read(execution, signal)).messages;
+  const thread = await slackThreads
+    .read(execution, signal)
+    .catch(logAndReturn(`Reading the thread of ${execution}`, undefined));
+  const first = thread?.messages[0];
   return first && { channel: first.channel, ts: first.ts };
 };
 
 /**
  * Posts a message once, however often the event is delivered: only the invocation that claims the
- * key posts it.
+ * key posts it. Without the table every invocation does, because the message may report just that.
  * @param post.execution the execution name, or empty if the message is not about an execution.
  * @throws BatonError AlertFailed if Slack does not accept it.
  */
@@ -88,7 +92,10 @@ export const postOnce = async (
   signal: AbortSignal,
 ): Promise<'posted' | 'duplicate'> => {
   const { slackThreads } = deps;
-  if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'duplicate';
+  const isFirst = await slackThreads
+    .claim(post.execution, post.dedupeKey, signal)
+    .catch(logAndReturn('Claiming a Slack message', true));
+  if (!isFirst) return 'duplicate';
   if (await postAndRecord(post, deps, signal)) return 'posted';
   await slackThreads.forget(post.execution, post.dedupeKey, signal);
   throw toPostFailure(deps);
@@ -125,9 +132,6 @@ export const refreshMessages = async (
   return edits;
 };
 
-/** RequestApproval has stopped trying to post after this time. */
-const postedWithinMs = 20_000;
-
 /**
  * Posts the approval request of a running execution if Slack did not accept it the first time.
  * @throws BatonError AlertFailed if it still does not.
@@ -143,7 +147,7 @@ export const postMissing = async (
   const nowMs = deps.clock.epochMs();
   if (record?.execution !== execution || !isPending(record, nowMs) || !isAnnounced(record))
     return false;
-  if (nowMs - (record.createdAtMs ?? 0) < postedWithinMs) return false;
+  if (nowMs - (record.createdAtMs ?? 0) < firstSenderMs) return false;
   const { messages } = await deps.slackThreads.read(execution, signal);
   if (messages.some(({ approval }) => approval === record.id)) return false;
 

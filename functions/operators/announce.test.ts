@@ -19,6 +19,7 @@ import {
 } from '../../test/support/alerts/announce-fixtures.ts';
 import { alex, makeApproval, run, sam } from '../../test/support/core.ts';
 import { never, type FakeWorld } from '../../test/support/deps.ts';
+import { makeAlarmMessage } from '../../test/support/aws/sns.ts';
 import { wording, errorNamed } from '../../test/support/message-matchers.ts';
 import { announce } from './announce.ts';
 import { announce as contract } from '../contract.ts';
@@ -178,15 +179,17 @@ describe('a message published to the topic', () => {
     await invokeAnnounce(world, event('first'));
     expect(listPosts(world)).toEqual([wording('first', 1)]);
   });
-  test('is retried by Lambda if the table is unreachable, and is never posted without a claim', async () => {
+  test.each([
+    ['an alarm', makeNoticeEvent({ message: makeAlarmMessage('baton-WatcherSilent').Message })],
+    ['a test', makeNoticeEvent({ attributes: { kind: 'test' } })],
+    ['a page', makeNoticeEvent({ attributes: { kind: 'trouble', validator: 'hub-1' } })],
+    ['a failure', makeNoticeEvent({ attributes: { kind: 'ended', execution } })],
+    ['a result', makeEndEvent()],
+  ])('is posted without the table: %s', async (_, event) => {
     const world = makeWaitingWorld();
-    world.down.add('threads');
-    await expect(
-      invokeAnnounce(world, makeNoticeEvent({ attributes: { kind: 'test' } })),
-    ).rejects.toMatchObject({
-      code: 'LeaseUnreachable',
-    });
-    expect(world.slack.posted).toEqual([]);
+    world.down.add('dynamodb');
+    expect(await invokeAnnounce(world, event)).toMatchObject({ posted: 1 });
+    expect(world.slack.posted).toHaveLength(1);
   });
 });
 

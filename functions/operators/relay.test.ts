@@ -290,48 +290,30 @@ describe('one outage', () => {
     );
   const page = (attributes: Record<string, string> = {}): SnsMessage =>
     makeSnsMessage({}, { kind: 'trouble', page: 'a', scope, ...attributes });
-  const alarm = makeAlarmMessage('baton-ValidatorNeedsHuman');
-  const hasAlarm = (): boolean => receivers.pagerduty.has('baton:alarm:baton-ValidatorNeedsHuman');
 
-  test.each<[string, SnsMessage[], number, boolean]>([
-    ['a page has arrived', [page()], 3, false],
-    ['only a warning has', [page({ severity: 'warning' })], 3, true],
-    ['the page is too old to explain it', [page()], 20, true],
-    ['the page was resolved some minutes ago', [page(), page({ over: 'true' })], 6, true],
-  ])('and the backup alarm, when %s', async (_, earlier, minute, isOpened) => {
-    for (const [index, message] of earlier.entries()) await publish(message, index);
-    await publish(alarm, minute);
-    expect(hasAlarm()).toBe(isOpened);
-    expect(receivers.telegram).toHaveLength(earlier.length + 1);
-  });
+  test.each(['ValidatorNeedsHuman', 'GuardSilent', 'FailoverFailed', 'WatcherSilent'])(
+    'withholds no alarm, because its page may be about something else: %s',
+    async (name) => {
+      await publish(page(), 0);
+      await publish(makeAlarmMessage(`baton-${name}`), 3);
+      expect(receivers.pagerduty.has(`baton:alarm:baton-${name}`)).toBe(true);
+    },
+  );
 
   test.each([
-    ['GuardSilent', false],
-    ['FailoverFailed', false],
-    ['FailoverAborted', true],
-    ['FailoverTimedOut', true],
-    ['WatcherSilent', true],
-  ])('and %s under its own name, after a page', async (name, isOpened) => {
-    await publish(page(), 0);
-    await publish(makeAlarmMessage(`baton-${name}`), 3);
-    expect(receivers.pagerduty.has(`baton:alarm:baton-${name}`)).toBe(isOpened);
-  });
-
-  test('gets the backup alarm at the pager that refused its page', async () => {
-    receivers.scripts['pagerduty'] = [{ status: 400 }];
-    await publish(page(), 0);
-    await publish(alarm, 3);
-    expect([hasAlarm(), receivers.opsgenie.size]).toEqual([true, 1]);
-  });
-
-  test('reaches a pager of other chains neither as a page nor as the alarm', async () => {
-    const destinations = receivers
-      .settings()
-      .destinations.map((entry) => ({ ...entry, chains: ['solana'] }));
-    world.relay = { hosts: receivers.hosts(), settings: { destinations } };
-    await publish(page(), 0);
-    await publish(alarm, 3);
-    expect(receivers.paged).toEqual({ pagerduty: [], opsgenie: [] });
+    ['opens it', { closes: '[]' }, ['trigger 4']],
+    ['escalates it', { closes: '[2]' }, ['trigger 4', 'resolve 2']],
+    ['may escalate it', {}, ['trigger 4', 'resolve 3', 'resolve 2', 'resolve 1', 'resolve a']],
+    ['reports a move without one', { kind: 'ended', over: 'true', closes: '[]' }, ['change']],
+  ])('costs a pager only the calls that it needs, for a message that %s', async (_, own, calls) => {
+    await publish(page({ stage: '4', ...own }), 0);
+    const events = receivers.received
+      .filter(({ path }) => path.startsWith('/pagerduty'))
+      .map(({ body }) => JSON.parse(body) as { event_action?: string; dedup_key?: string })
+      .map(({ event_action: action, dedup_key: key }) =>
+        key ? `${action} ${key.at(-1)}` : 'change',
+      );
+    expect(events).toEqual(calls);
   });
 
   test.each([

@@ -1,19 +1,15 @@
-import { severityRanks } from '../../adapters/alerts/alert.ts';
 import type { RelayResult } from '../../adapters/aws/stores/alert-test.ts';
 import { getRelayOutbox } from '../../adapters/aws/stores/outbox.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   bindDestination,
-  isPager,
   isWanted,
-  selects,
   toAlert,
   type Alert,
   type Destination,
 } from '../../adapters/alerts/index.ts';
 import { sendTo, type SendOutcome } from '../../adapters/alerts/send.ts';
-import { validatorAlarms } from '../../core/fleet/alarms.ts';
 import { relay as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
@@ -91,26 +87,6 @@ const deliver = async (
   return { name, kind, ...(await sendPaced(deps, { chat, alert, isDelivered }, signal)) };
 };
 
-/** Baton's own call for an operator. */
-const isPage = ({ kind, over, update, severity }: Alert): boolean =>
-  kind !== 'alarm' && !over && !update && severityRanks[severity] >= severityRanks.error;
-
-const backupAlarms = ['ValidatorNeedsHuman', ...validatorAlarms];
-
-/**
- * These alarms back up those pages. Where one has arrived, they would open a second incident.
- * An execution that was stopped or timed out sends no page of its own.
- */
-const listAlreadyPaged = async (
-  { alarm, stack, over, text, at }: Alert,
-  { relayLog }: RelayDeps,
-  signal: AbortSignal,
-): Promise<readonly string[]> => {
-  const isBackup = backupAlarms.some((name) => alarm === `${stack}-${name}`) && !over;
-  if (!isBackup || /Failover(Aborted|TimedOut)/.test(`${alarm} ${text}`)) return [];
-  return relayLog.listPaged(at, signal).catch(logAndReturn('Reading the recent pages', []));
-};
-
 /** Never rejects because of a destination: each destination's outcome is in the result. */
 const forwardAlert = async (
   alert: Alert,
@@ -123,11 +99,9 @@ const forwardAlert = async (
   const alreadyDelivered = await deps.relayLog
     .takenBy(alert, signal)
     .catch(logAndReturn<readonly string[]>('Reading the delivery log', []));
-  const paged = await listAlreadyPaged(alert, deps, signal);
   const outcomes = await Promise.all(
     destinations
       .filter((destination) => isWanted(destination, alert))
-      .filter((destination) => !(isPager(destination) && paged.includes(destination.name)))
       .map((destination) =>
         deliver(
           { destination, alert, isDelivered: alreadyDelivered.includes(destination.name) },
@@ -136,16 +110,15 @@ const forwardAlert = async (
         ),
       ),
   );
-  // A pager that selects other validators must not get the alarm in place of this page.
-  const exempt = destinations.filter((entry) => isPage(alert) && !selects(entry, alert.scope));
-  const newlyDelivered = [...outcomes.filter(({ taken }) => taken), ...exempt]
+  const newlyDelivered = outcomes
+    .filter(({ taken }) => taken)
     .map(({ name }) => name)
     .filter((name) => !alreadyDelivered.includes(name));
   await Promise.all([
     newlyDelivered.length === 0
       ? undefined
       : deps.relayLog
-          .note({ ...alert, isPage: isPage(alert) }, newlyDelivered, signal)
+          .note(alert, newlyDelivered, signal)
           .catch(logAndReturn('Writing the delivery log', false)),
     recordTestResult(alert, outcomes, deps, signal),
   ]);

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { toAlert, type Alert } from '../../adapters/alerts/alert.ts';
 import { Outbox } from '../../adapters/aws/stores/outbox.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -35,7 +35,7 @@ const setUp = () => {
   const wait = (ms: number): Promise<void> => clock.run(clock.sleep(durationMs(ms)));
   const listSent = (): number[] =>
     [...chat.messages.join().matchAll(/<(\d+)>/g)].map(([, index]) => Number(index));
-  return { clock, chat, limits, invoke, wait, listSent };
+  return { ...deps, chat, limits, invoke, wait, listSent };
 };
 const indexes = Array.from({ length: 100 }, (_, index) => index);
 
@@ -60,6 +60,18 @@ test("a sender that runs out of time fails, and Lambda's retry sends the rest", 
   expect(failed).toHaveLength(1);
   expect(await clock.run(invoke(failed[0] ?? 0, 'info', 2_500))).toMatchObject({ taken: true });
   expect(listSent().sort((a, b) => a - b)).toEqual(burst);
+});
+
+test('alerts that wait in the outbox arrive although the table fails meanwhile', async () => {
+  const { clock, outbox, limits, invoke, wait, listSent } = setUp();
+  const burst = indexes.slice(0, 10);
+  const results = Promise.all(burst.map((index) => invoke(index, 'critical', 2_500)));
+  await wait(5_000);
+  for (const call of ['read', 'remove', 'unlock'] as const) {
+    vi.spyOn(outbox, call).mockRejectedValue(new Error('down'));
+  }
+  await clock.run(results);
+  expect([listSent().sort((a, b) => a - b), limits.refused]).toEqual([burst, 0]);
 });
 
 test('alerts wait for a chat that is down, for an hour', async () => {

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { alertSeverity, truncate, type Alert } from '../../adapters/alerts/alert.ts';
 import { takeBatch } from '../../adapters/alerts/batch.ts';
 import { maxChatTextLength } from '../../adapters/alerts/destination.ts';
+import type { OutboxState } from '../../adapters/aws/stores/outbox.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { tryParseJson } from '../../core/parse.ts';
@@ -50,15 +51,57 @@ export interface PacedChat {
 
 type PacedDeps = Pick<Deps, 'clock' | 'outbox'>;
 
+/** What a sender has read from the outbox, and has not sent yet. */
+interface Backlog {
+  readonly stack: string;
+  alerts: readonly Alert[];
+}
+
+const listLive = (
+  waiting: OutboxState['waiting'],
+  { stack, nowMs }: { readonly stack: string; readonly nowMs: number },
+): Alert[] =>
+  [...waiting].flatMap(([id, text]): Alert[] => {
+    const entry = tryParseJson(queued, text);
+    const isLive = entry !== undefined && nowMs - entry.queuedMs < maxAgeMs;
+    return isLive ? [{ ...entry, id, stack, kind: 'other' }] : [];
+  });
+
+/** Sends as many as fit into one message. Returns the failure, if any. */
+const sendBatch = async (chat: PacedChat, backlog: Backlog): Promise<Delivery | undefined> => {
+  const batch = takeBatch(backlog.alerts);
+  const delivery = batch && (await chat.send(batch.message));
+  if (delivery?.taken === false) return delivery;
+  backlog.alerts = backlog.alerts.filter((alert) => !batch?.alerts.includes(alert));
+  return undefined;
+};
+
+/** Other invocations have left their alerts to this one, and must not wait for the table's return. */
+const sendBacklog = async (
+  { clock }: PacedDeps,
+  chat: PacedChat,
+  backlog: Backlog,
+): Promise<void> => {
+  while (backlog.alerts.length > 0 && chat.remainingMs() >= minRemainingMs) {
+    await clock.sleep(durationMs(chat.intervalMs));
+    if (await sendBatch(chat, backlog)) return;
+  }
+};
+
 /** Sends until the outbox is empty. Returns the failure that stopped it, if any. */
 const drain = async (
   { clock, outbox }: PacedDeps,
   chat: PacedChat,
-  stack: string,
+  backlog: Backlog,
   signal: AbortSignal,
 ): Promise<Delivery | undefined> => {
+  const read = async (): Promise<OutboxState> => {
+    const state = await outbox.read(chat.name, signal);
+    backlog.alerts = listLive(state.waiting, { stack: backlog.stack, nowMs: clock.epochMs() });
+    return state;
+  };
   for (let isFirst = true; ; isFirst = false) {
-    const { waiting, sent, sentMs } = await outbox.read(chat.name, signal);
+    const { waiting, sent, sentMs } = await read();
     if (waiting.size === 0) return undefined;
     if (!isFirst && chat.remainingMs() < minRemainingMs) {
       return { taken: false, how: `no time was left for ${waiting.size} waiting alerts` };
@@ -66,16 +109,11 @@ const drain = async (
     const waitMs = Math.min(sentMs + chat.intervalMs - clock.epochMs(), chat.intervalMs);
     // Read again afterwards, because a more urgent alert may arrive meanwhile.
     if (waitMs > 0) await clock.sleep(durationMs(waitMs), signal);
-    const current = waitMs > 0 ? (await outbox.read(chat.name, signal)).waiting : waiting;
-    const alerts = [...current].flatMap(([id, text]): Alert[] => {
-      const entry = tryParseJson(queued, text);
-      const isLive = entry !== undefined && clock.epochMs() - entry.queuedMs < maxAgeMs;
-      return isLive ? [{ ...entry, id, stack, kind: 'other' }] : [];
-    });
-    const batch = takeBatch(alerts);
-    const delivery = batch && (await chat.send(batch.message));
-    if (delivery?.taken === false) return delivery;
-    const done = batch?.alerts.map(({ id }) => id) ?? [];
+    const current = waitMs > 0 ? (await read()).waiting : waiting;
+    const { alerts } = backlog;
+    const failure = await sendBatch(chat, backlog);
+    if (failure) return failure;
+    const done = alerts.filter((alert) => !backlog.alerts.includes(alert)).map(({ id }) => id);
     const expired = [...current.keys()].filter((id) => !alerts.some((alert) => alert.id === id));
     if (expired.length > 0) {
       logFailure(
@@ -102,6 +140,7 @@ export const sendPaced = async (
   const { clock, outbox } = deps;
   const { chat, alert, isDelivered = false } = options;
   const id = hashJson(alert.id).slice(0, 12);
+  const backlog: Backlog = { stack: alert.stack, alerts: [] };
   let isSender = false;
   try {
     const { waiting, sent } = await outbox.read(chat.name, signal);
@@ -122,7 +161,7 @@ export const sendPaced = async (
         break;
       }
       isSender = true;
-      const failure = await drain(deps, chat, alert.stack, signal).finally(() =>
+      const failure = await drain(deps, chat, backlog, signal).finally(() =>
         outbox.unlock(chat.name, id, signal).catch(logAndReturn('Unlocking the outbox', undefined)),
       );
       if (failure) return failure;
@@ -130,7 +169,8 @@ export const sendPaced = async (
     return isNew && isFull ? await chat.send(alert) : { taken: true, how };
   } catch (error) {
     logFailure(`Using the outbox of ${chat.name}`, error);
-    // Other invocations have left their alerts to this one, so Lambda must run it again.
+    await sendBacklog(deps, chat, backlog);
+    // Further alerts may have arrived since its last read, so Lambda must run it again.
     if (isSender) return { taken: false, how: 'the table did not respond' };
     return isDelivered ? { taken: true, how: 'taken before' } : chat.send(alert);
   }

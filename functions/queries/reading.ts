@@ -10,7 +10,7 @@ import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import type { VerdictState } from '../../core/watch/verdict.ts';
+import type { Sample, VerdictState } from '../../core/watch/verdict.ts';
 import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
 import { readValidatorState } from './validator-state.ts';
@@ -34,6 +34,7 @@ export interface Reading extends Pick<PlacementFacts, 'loads'> {
   readonly history: readonly { readonly execution: string; readonly atMs: number }[];
   /** Watch's last verdict. */
   readonly verdict: VerdictState;
+  readonly samples?: readonly Sample[] | undefined;
   readonly dutyHealth: StoredHealth | undefined;
   readonly polls: ReportSnapshot[];
   /** Nodes that were fenced and have not rejoined. */
@@ -156,6 +157,7 @@ export const readValidator = async (
     open,
     history: history ?? [],
     verdict: deriveVerdict(watch?.state, dutyHealth, atMs),
+    ...(watch && { samples: watch.samples }),
     dutyHealth,
     atMs,
     polls: state?.unknown.reports ? [] : [state?.reports ?? {}],

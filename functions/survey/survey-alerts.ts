@@ -1,22 +1,28 @@
+import { getOpenStage } from '../../adapters/aws/stores/sent-alerts.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import { listEndingNews } from '../../core/alerts/ending-notice.ts';
 import { buildAlertNotice, buildResolution } from '../../core/alerts/messages.ts';
 import { buildOutageResolution } from '../../core/alerts/outage-end.ts';
 import {
+  downCodes,
   findDueAlerts,
   findEndedAlerts,
+  listCovers,
   type AlertMember,
   type Group,
   type OpenProblem,
+  type Told,
 } from '../../core/alerts/plan.ts';
 import { trackProblems } from '../../core/alerts/track.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
+import { hasFailedDuring } from '../../core/failover/endings.ts';
 import { listVacantNoteShards, type SurveyShard } from '../../core/fleet/survey-shards.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
 import type { SurveyNote, TrackedProblem } from '../../core/problems/survey-notes.ts';
 import { getOngoingOutage, getOutagePage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import { sendAlert, type SenderDeps } from '../alerts/send-alert.ts';
+import { noteNews, readSent, sendAlert, type SenderDeps } from '../alerts/send-alert.ts';
 import { readOpenIncidents } from '../queries/incident.ts';
 import type { Reading } from '../queries/reading.ts';
 import type { Surveyed } from './survey-problems.ts';
@@ -43,6 +49,19 @@ const changeProblems = (
   if (note) after.set(validator, { ...note, problems: change(note.problems) });
 };
 
+/** The page quotes how the last failover ended, so a retry that ends alike has no news. */
+const noteEnding = async (
+  { deps, signal }: Round,
+  { snapshot, problem }: AlertMember,
+): Promise<void> => {
+  const outage = getOngoingOutage(snapshot.outage);
+  if (!outage || !downCodes.includes(problem.code)) return;
+  const failed = snapshot.attempts.find((attempt) => hasFailedDuring(attempt, outage));
+  if (!failed) return;
+  const news = listEndingNews(snapshot.attempts, failed);
+  await noteNews(deps, { key: getOutagePage(snapshot.validator, outage), news }, signal);
+};
+
 const open = async (round: Round, members: Group<AlertMember>): Promise<void> => {
   const { deps, signal } = round;
   const { notice, isOutage } = buildAlertNotice(members);
@@ -56,6 +75,29 @@ const open = async (round: Round, members: Group<AlertMember>): Promise<void> =>
       problems.map((problem) => (problem === tracked ? { ...tracked, sent } : problem)),
     );
   }
+  await mapConcurrently(members, maxConcurrentValidators, (member) => noteEnding(round, member));
+};
+
+/** Whatever cannot be read counts as untold. */
+const readTold = async (
+  { deps, signal }: Round,
+  members: readonly AlertMember[],
+): Promise<Told> => {
+  const lostMachines = await readOpenIncidents(deps, signal).catch(
+    logAndReturn('Reading which machines are lost', []),
+  );
+  const pages = members
+    .filter(({ tracked }) => !tracked.sent)
+    .flatMap((member) => listCovers(member, lostMachines).map(({ page }) => page));
+  const stages = await mapConcurrently(
+    [...new Set(pages)],
+    maxConcurrentValidators,
+    async (key) => {
+      const sent = await readSent(deps, { key }, signal);
+      return [key, getOpenStage(sent ?? undefined)] as const;
+    },
+  );
+  return { lostMachines, openStages: new Map(stages) };
 };
 
 /** Null if the record of that outage is gone. */
@@ -160,12 +202,9 @@ export const sendAndRecord = async (
     if (byValidator.has(validator)) after.set(validator, note);
     else if (note.problems.length > 0) after.set(validator, { ...note, problems: [] });
   }
-  const lostMachines = await readOpenIncidents(deps, signals.send).catch(
-    logAndReturn('Reading which machines are lost', []),
-  );
   const nowMs = deps.clock.epochMs();
   const members = surveyed.flatMap((entry) => track(round, entry, nowMs));
-  const due = findDueAlerts(members, { lostMachines, nowMs });
+  const due = findDueAlerts(members, { ...(await readTold(round, members)), nowMs });
   await mapConcurrently(due, maxConcurrentValidators, (group) => open(round, group));
   const ended = findEndedAlerts(listProblemsOf(before), listProblemsOf(after));
   await mapConcurrently(ended, maxConcurrentValidators, (group) => resolve(round, group));

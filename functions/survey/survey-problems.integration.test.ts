@@ -6,6 +6,8 @@ import { never } from '../../test/support/deps.ts';
 import { makeIncident } from '../../test/support/lost-machine.ts';
 import { wording } from '../../test/support/message-matchers.ts';
 import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
+import { buildIncidentPage } from '../../core/alerts/incident.ts';
+import { sendAlert } from '../alerts/send-alert.ts';
 import { survey } from './survey.ts';
 
 const createHarness = async () => {
@@ -104,7 +106,9 @@ test.each([
   ['could not be paged', false, ['3']],
 ])('the validators of a lost machine that %s', async (_, isPaged, paged) => {
   const { world, deps, state, minutes: runForMinutes } = await createHarness();
-  const incident = makeIncident({ isPaged });
+  const incident = makeIncident();
+  const alert = { key: incident.page, notice: buildIncidentPage(incident) };
+  if (isPaged) await sendAlert({ ...deps, notify: { send: async () => true } }, alert, never);
   for (const { validator } of incident.members) world.silent.add(`${validator}/${amber}`);
   await deps.records.incidents.open(incident);
   state.down = new Set(['hub-1', 'hub-2', 'hub-3']);

@@ -8,7 +8,7 @@ import { selectShard, type SurveyShard } from '../../core/fleet/survey-shards.ts
 import type { SurveyNote } from '../../core/problems/survey-notes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { endWithPeriod } from '../../core/format.ts';
-import type { SenderDeps } from '../alerts/send-alert.ts';
+import type { DeferDeps } from '../alerts/deferred-alerts.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Reading } from '../queries/reading.ts';
 import { readFleetFacts, type FleetFacts } from '../queries/snapshot.ts';
@@ -36,6 +36,7 @@ import {
   storeSummary,
 } from './survey-peers.ts';
 import { readAlertTestAge, readFenceTotals } from './survey-tests.ts';
+import { sendUnsent } from './survey-unsent.ts';
 
 /** Time reserved after the last poll. */
 const spareMs = durationMs(5_000);
@@ -47,7 +48,7 @@ const storeMs = 4_000;
 type SurveyNeed =
   | SurveyDeps
   | InspectDeps
-  | keyof SenderDeps
+  | keyof DeferDeps
   | 'metrics'
   | 'alertTests'
   | 'validatorsMeasured'
@@ -66,16 +67,21 @@ const reportProblems = async (
   input: { readings: readonly Reading[]; facts: FleetFacts; position: SurveyShard },
   signals: { readonly send: AbortSignal; readonly store: AbortSignal },
 ): Promise<Report> => {
-  const { notes } = input.facts;
+  const { notes, frozen } = input.facts;
+  const isFirstShard = input.position.shard === 0;
   let surveyed: Surveyed[] = [];
+  let sending: Promise<void> | undefined;
   try {
     surveyed = await surveyProblems(deps, input, signals.send);
+    sending = sendUnsent(deps, { surveyed, frozen, isFirstShard }, signals.send);
     if (notes === null) return { surveyed, stored: null, error: 'Its notes cannot be read. ' };
     const stored = await sendAndRecord(deps, { ...input, surveyed, notes }, signals);
     return { surveyed, stored, error: '' };
   } catch (error) {
     const cause = endWithPeriod((error as Error).message);
     return { surveyed, stored: null, error: `Its notes were not stored: ${cause} ` };
+  } finally {
+    await sending;
   }
 };
 
@@ -176,6 +182,7 @@ export const handler = createHandler({ name: 'Survey', ...contract }, survey, {
   directory: make.directory,
   settings: make.settings,
   notify: make.notify,
+  outbox: make.outbox,
   watchShards: make.watchShards,
   metrics: make.metrics,
 });

@@ -1,4 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { buildFreezeAlert } from '../../core/alerts/freeze-notice.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { watchPrincipal } from '../../core/failover/attempts.ts';
 import { isFailure } from '../../core/failover/endings.ts';
@@ -9,6 +10,7 @@ import type { Decision, Observed, StartAction } from '../../core/reconcile/decid
 import type { WithdrawAction } from '../../core/reconcile/withdrawal.ts';
 import type { ReportRef } from '../../core/watch/holder-health.ts';
 import type { Outage } from '../../core/watch/outage.ts';
+import { sendAlert } from '../alerts/send-alert.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { startAutomaticFailover } from './hourly-limit.ts';
@@ -48,17 +50,7 @@ export const freezeFleet = async (
     offences,
   } as const;
   if (!(await deps.records.suspect(suspicion, signal))) return;
-  const message = `${evidence}\nBaton starts no failover and releases no key for any validator until an operator has investigated.\nNext: baton breaker`;
-  await deps.notify.send(
-    {
-      kind: 'trouble',
-      subject: `Baton: the fleet is frozen, ${validator} may be slashed`,
-      message,
-      runbook: 'TwoSignersSuspected',
-      validator,
-    },
-    signal,
-  );
+  await sendAlert(deps, { ...buildFreezeAlert({ ...suspicion, what: evidence }), vantage }, signal);
 };
 
 export interface Outcome extends Pick<WatchState, 'requested' | 'held' | 'paged'> {

@@ -13,7 +13,8 @@ import { startOnAlarm as contract } from '../contract.ts';
 import { assess } from '../failover/assess.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { failingWorld } from '../../test/support/failover.ts';
-import { pagingRefusals, notifyHeldBack } from './hourly-limit.ts';
+import { pagingRefusals } from '../../core/failover/endings.ts';
+import { notifyHeldBack } from './hourly-limit.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
 import { watch } from './watch.ts';
 

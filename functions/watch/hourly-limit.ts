@@ -1,9 +1,14 @@
+import type { Notice } from '../../core/approvals/notice.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { RefusalCode } from '../../core/failover/assess/assess-input.ts';
+import { pagingRefusals } from '../../core/failover/endings.ts';
 import { isRetry, parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import {
   fleetScope,
   formatFailoverCount,
+  getNotifiedCause,
+  hourMs,
   liftedUntil,
   listRecentStarts,
   type Notification,
@@ -15,6 +20,9 @@ import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName, NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { ReportRef } from '../../core/watch/holder-health.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
+import { sendAlert, type OutgoingAlert, type SenderDeps } from '../alerts/send-alert.ts';
+import { manyDown, sendUnlessFolded } from '../alerts/shared-cause.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
@@ -144,7 +152,7 @@ const describeStarts = (started: readonly Start[]): string => {
   const moved = started.filter((entry) => !entry.refused);
   const others =
     started.length > moved.length
-      ? ` It refused ${pluralize(started.length - moved.length, 'other')}, and notified operators of each.`
+      ? ` It refused ${pluralize(started.length - moved.length, 'other')}.`
       : '';
   const names = moved
     .slice(0, maxListed)
@@ -153,10 +161,10 @@ const describeStarts = (started: readonly Start[]): string => {
   return `Baton started ${formatFailoverCount(moved.length)} within an hour${listed.length === 0 ? '' : ` (${listed.join(', ')})`}.${others}`;
 };
 
-const formatHeldBack = (
+const buildHeldBackNotice = (
   { held, config, share }: HeldBack,
   { started, max }: { readonly started: readonly Start[]; readonly max: number },
-): { readonly subject: string; readonly lines: readonly string[] } => {
+): Notice => {
   const chain = chainLabel(config.chain);
   const failing =
     share === null
@@ -164,14 +172,17 @@ const formatHeldBack = (
       : `${share.failing} of ${share.all} validators of ${chain} fail at once.`;
   if (held.by === 'freeze') {
     return {
+      kind: 'trouble',
       subject: `Baton: ${chain} fails while failovers are stopped`,
-      lines: [`${failing} Baton moves none of them.`, held.sentence, 'Next: baton breaker'],
+      message: `${failing} Baton moves none of them.\n${held.sentence}\nNext: baton breaker`,
+      runbook: 'NeedsPerson',
     };
   }
   const isFleet = held.by === 'fleet';
   return {
+    kind: 'trouble',
     subject: `Baton: failovers of ${isFleet ? fleetScope : chain} are held back`,
-    lines: [
+    message: [
       `${isFleet ? 'Many validators of the fleet fail at once.' : failing} ${describeStarts(started)}`,
       `Baton holds the rest back: at most ${max} may start automatically ${isFleet ? 'in the whole fleet' : 'on one chain'}.`,
       'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
@@ -179,59 +190,54 @@ const formatHeldBack = (
       'Next: baton breaker',
       `To let the rest start: baton breaker ${isFleet ? '--lift-fleet' : `--lift ${config.id}`}`,
       'To stop all failovers: baton breaker --trip --reason "…"',
-    ],
+    ].join('\n'),
+    runbook: 'ValidatorFailing',
   };
 };
 
-/** Notifies operators once per limit, from whichever watcher is first. */
+const sendHeldBack = async (
+  deps: SenderDeps,
+  alert: OutgoingAlert & { readonly notice: Notice },
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const caused = { ...alert, cause: manyDown, subject: alert.key };
+  const delivery = await sendUnlessFolded(deps, caused, signal);
+  if (delivery !== 'folded') return delivery === 'sent';
+  const news = [`hour ${Math.floor(deps.clock.epochMs() / hourMs)}`];
+  return sendAlert(deps, { ...alert, notice: { ...alert.notice, update: true }, news }, signal);
+};
+
+/**
+ * Notifies operators once per limit, from whichever watcher is first. If they have just been paged
+ * because many validators are down, it is an update.
+ */
 export const notifyHeldBack = async (
-  deps: Pick<Deps, 'clock' | 'randomHex' | 'limits' | 'notify'>,
-  options: HeldBack,
+  deps: SenderDeps & Pick<Deps, 'limits'>,
+  options: HeldBack & { readonly vantage?: string },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { held, config } = options;
+  const { held, config, vantage = homeVantage } = options;
   const { limits } = deps;
+  const by = held.by === 'freeze' ? 'freeze' : 'limit';
   const scope = held.by === 'fleet' ? fleetScope : chainLabel(config.chain);
   const nowMs = deps.clock.epochMs();
-  const notification: Notification = {
-    id: deps.randomHex(8),
-    by: held.by === 'freeze' ? 'freeze' : 'limit',
-  };
-  if (!(await limits.markNotified(scope, { notification, nowMs }, signal))) return;
-  // A freeze is one cause for all chains.
-  const isFirstChain =
-    held.by !== 'freeze' ||
-    (await limits.markNotified(fleetScope, { notification, nowMs }, signal));
-  if (!isFirstChain) return;
   const record = await limits.read(scope, signal);
-  const started = listRecentStarts(record, nowMs);
-  const { subject, lines } = formatHeldBack(options, {
-    started,
-    max: record?.most ?? started.length,
-  });
-  const runbook = held.by === 'freeze' ? 'NeedsPerson' : 'ValidatorFailing';
-  const message = lines.join('\n');
-  if (!(await deps.notify.send({ kind: 'trouble', subject, message, runbook }, signal))) {
-    for (const marked of new Set([scope, fleetScope])) {
-      await limits.unmarkNotified(marked, { notification, nowMs }, signal);
-    }
+  if (!limits.needsNotification(scope, record, { by, nowMs })) return;
+  // A freeze is one cause for all chains.
+  const alertScope = by === 'freeze' ? fleetScope : scope;
+  const shared = alertScope === scope ? record : await limits.read(alertScope, signal);
+  if (getNotifiedCause(shared, nowMs) !== by) {
+    const started = listRecentStarts(record, nowMs);
+    const max = record?.most ?? started.length;
+    const notice = buildHeldBackNotice(options, { started, max });
+    const key = hashJson(['held back', by, alertScope]).slice(0, 32);
+    if (!(await sendHeldBack(deps, { key, vantage, notice }, signal))) return;
+  }
+  const notification: Notification = { id: deps.randomHex(8), by };
+  for (const notified of new Set([scope, alertScope])) {
+    await limits.markNotified(notified, { notification, nowMs }, signal);
   }
 };
-
-/** The refusals for which the state machine pages an operator. */
-export const pagingRefusals: readonly RefusalCode[] = [
-  'CandidateNotReady',
-  'NoCandidate',
-  'CircuitBreaker',
-  'CoolDown',
-  'Unobservable',
-  'LeaseMissing',
-  'NothingToMove',
-  'DryRun',
-  'WindowOver',
-  'FleetFrozen',
-  'TableReplaced',
-];
 
 interface StartRequest {
   readonly config: ValidatorConfig;

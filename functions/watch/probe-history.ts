@@ -10,10 +10,10 @@ import {
   type Gathered,
 } from '../../core/watch/gather.ts';
 import type { Outage } from '../../core/watch/outage.ts';
-import { unobservableRounds } from '../../core/reconcile/decide.ts';
 import {
   computeVerdict,
   evaluateSample,
+  unobservableRounds,
   type Sample,
   type Verdict,
   type VerdictState,

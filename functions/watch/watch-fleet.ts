@@ -166,12 +166,12 @@ export class FleetWatcher {
       this.#resolving,
       this.#tracking,
     ]);
-    await this.#resolvePages();
+    await this.#resolvePages({ isLastCall: true });
   }
 
   /** The next watcher does not know of these outages, so `stop` does not cancel this. */
-  #resolvePages(): Promise<void> {
-    return this.#resolver.resolve(this.#states.values(), this.#invocationSignal);
+  #resolvePages({ isLastCall = false } = {}): Promise<void> {
+    return this.#resolver.resolve(this.#states.values(), this.#invocationSignal, isLastCall);
   }
 
   /** A healthy fleet costs one read in each invocation. */

@@ -1,5 +1,5 @@
 import type { WatchRecord } from '../../adapters/aws/stores/watch-records.ts';
-import { logFailure } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/queries/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
@@ -12,6 +12,7 @@ import { logger } from '../middleware/log.ts';
 import { act, freezeFleet } from './act.ts';
 import { loadConfig, observe, type Observation } from './observe.ts';
 import { observeGap } from './observe-gap.ts';
+import { holdVerdict, observeProbation } from './observe-probation.ts';
 import { probeAndEvaluate, type ProbeVerdict } from './probe-history.ts';
 import { recordOutage, type TrackedOutage } from './record-outage.ts';
 import {
@@ -23,26 +24,37 @@ import {
 
 /** One round of `watch` for one validator: observe, decide, act, and store the verdict. */
 
+const maxInheritedAgeMs = 10 * 60_000;
+
 /** Updates the outage that operators are shown. Null if there is none to update. */
-const trackOutage = (
+const trackOutage = async (
   deps: Pick<Deps, WatchDeps>,
   options: { vantage: string; before: WatchState; probe: ProbeVerdict } & Pick<
     Observation,
     'observed' | 'excuseFields'
   >,
   signal: AbortSignal,
-): Promise<TrackedOutage | null> | null => {
+): Promise<TrackedOutage | null> => {
   const { vantage, before, probe } = options;
   const { config, verdict, samples, paused, nowMs } = options.observed;
   // A validator that has left the set misses nothing more.
   const state = verdict === 'inactive' ? 'healthy' : verdict;
-  const known =
+  const tracked =
     state === 'healthy' ? before.outage?.record : getOngoingOutage(before.outage?.record);
-  if (state === 'healthy' && !known) return null;
+  if (state === 'healthy' && !tracked) return null;
+  const previous = tracked
+    ? undefined
+    : await deps.records.journal
+        .readOutage(config.id, vantage, signal)
+        .catch(logAndReturn(`Reading the last outage of ${config.id}`, undefined));
+  // A watcher that died in an outage's first round may have paged under that outage's key.
+  const isInherited = nowMs - (previous?.beganMs ?? -Infinity) < maxInheritedAgeMs;
+  const known = tracked ?? (isInherited && !before.outage ? getOngoingOutage(previous) : undefined);
   const checks = samples.map((sample) => evaluateSample(sample, config.policy.verdict));
   const record = {
     ...updateOutage(known, { ...probe.result, state, checks, nowMs }),
     ...options.excuseFields,
+    ...observeProbation({ known, previous }, options.observed, probe),
     ...(verdict === 'inactive' && { inactive: true as const }),
   };
   const gap = observeGap(deps.clock, { config, probe }, record);
@@ -133,7 +145,8 @@ export const watchValidator = async (
   const { config } = cachedConfig;
   const probeIn = (round: RoundCache): Promise<ProbeVerdict> =>
     probeAndEvaluate(deps, { config, before, round }, signal);
-  const probe = isFastProbe ? source : await (inTurn?.(config, probeIn) ?? probeIn(source));
+  const found = isFastProbe ? source : await (inTurn?.(config, probeIn) ?? probeIn(source));
+  const probe = holdVerdict(found, before.outage?.record, deps.clock.epochMs());
   if (probe.suspect) return startEarly(deps, { config, vantage, before, probe }, signal);
   const { verdict, samples, result, probedMs, uncounted } = probe;
   if (!isFastProbe) deps.metrics.add('ProbeMs', elapsedMs(probedMs, deps.clock.monotonicMs()));

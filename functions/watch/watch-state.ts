@@ -26,6 +26,7 @@ export type WatchDeps =
   | 'tableCheck'
   | 'taskCanceller'
   | 'notify'
+  | 'outbox'
   | 'chains'
   | 'inspectCommand'
   | 'metrics'

@@ -64,6 +64,7 @@ const smallestProbeMs = (configs: CachedConfigs): number =>
  */
 const notifyHeldChains = async (
   deps: Pick<Deps, WatchDeps>,
+  vantage: string,
   watched: readonly WatchState[],
   signal: AbortSignal,
 ): Promise<void> => {
@@ -76,10 +77,11 @@ const notifyHeldChains = async (
     const onChain = entries.filter((entry) => entry.chain === chain);
     const first = onChain.find(({ held }) => held !== null);
     const failing = onChain.filter(({ state }) => state === 'failing').length;
+    const share = { failing, all: onChain.length };
     if (first?.held) {
       await notifyHeldBack(
         deps,
-        { held: first.held, config: first.config, share: { failing, all: onChain.length } },
+        { held: first.held, config: first.config, share, vantage },
         signal,
       ).catch(
         logAndReturn(`Notifying operators that failovers on ${chain} are held back`, undefined),
@@ -210,7 +212,7 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
         // Counting the canary watcher's rounds would hide that the fleet's watcher is silent. So
         // would counting those in which it cannot reach the table, and so cannot start a failover.
         if (!canaries && isOwner) emitRoundMetrics(deps.metrics, states, sharding.allAlive());
-        await notifyHeldChains(deps, watcher.getStates(), signal);
+        await notifyHeldChains(deps, vantage, watcher.getStates(), signal);
       };
       // Polling for wake-up signals costs reads, so only the home watcher does it.
       const rest = vantage === homeVantage ? watcher.listen(leftMs) : clock.sleep(leftMs(), signal);
@@ -240,6 +242,7 @@ export const handler = createHandler({ name: 'Watch', ...contract }, watch, {
   tableCheck: make.tableCheck,
   taskCanceller: make.taskCanceller,
   notify: make.notify,
+  outbox: make.outbox,
   chains: make.watchChains,
   inspectCommand: make.localInspectCommand,
   metrics: make.metrics,

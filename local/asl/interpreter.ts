@@ -97,7 +97,7 @@ export class Interpretation {
     const { execution, clock } = this.#options;
     const context = {
       Execution: { Id: execution.id, Name: execution.name, Input: execution.input },
-      State: { Name: this.#checkpoint.state, EnteredTime: clock.epochMs() },
+      State: { Name: this.#checkpoint.state, EnteredTime: new Date(clock.epochMs()).toISOString() },
       ...(token === undefined ? {} : { Task: { Token: token } }),
     };
     return { states: { input, context, ...extra }, variables: this.#checkpoint.variables };

@@ -5,6 +5,7 @@ import type {
   Execution,
   WorkflowEvent,
 } from '../../adapters/aws/workflow/workflow.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
@@ -54,7 +55,9 @@ export class FakeWorld extends StoredWorld {
   execution: Execution | undefined;
   /** The executions that Step Functions lists as running. */
   listed: ExecutionSummary[] = [];
+  /** The subjects of `published`. */
   notices: string[] = [];
+  readonly published: Notice[] = [];
   readonly slack = new FakeSlackClient();
   subscriptions = [subscriptions.email];
   /** Decisions that were sent to the workflow, with their task tokens. */
@@ -203,8 +206,10 @@ export class FakeWorld extends StoredWorld {
         },
       },
       notify: {
-        send: async ({ subject }) => {
-          this.notices.push(subject);
+        send: async (notice) => {
+          if (this.down.has('sns')) return false;
+          this.notices.push(notice.subject);
+          this.published.push(notice);
           return true;
         },
       },

@@ -32,6 +32,7 @@ const subjectPatterns = [
   ['request', /^(?:approval|looks)#([a-f0-9]{32})$/],
   ['list', /^batch#([a-f0-9]{12})(?:#end|#approval)?$/],
   ['incident', /^approvals##incident#([a-f0-9]{32})$/],
+  // Only releases up to 0.6.0 write it.
   ['incident', /^incident#([a-f0-9]{32})#reported#/],
   ['execution', /^slack#(.+)$/],
   // Without its item, an alert that is still open may be repeated once.

@@ -81,17 +81,3 @@ describe('a slot', () => {
     );
   });
 });
-
-test('a failed notification is forgotten, and the count is kept', async () => {
-  const notification = { id: 'mine', by: 'limit' } as const;
-  const count = buildCount('one', 'two');
-  const { sent, limits, signal } = limitsWith(
-    stored(pk, { ...count, told: { ...notification, atMs: nowMs } }),
-    {},
-  );
-  await limits.unmarkNotified('hub', { notification, nowMs }, signal);
-  expect(sent).toEqual([
-    get(pk, signal),
-    put(pk, { ...count, version: 2 }, ifEqual('version', 1), signal),
-  ]);
-});

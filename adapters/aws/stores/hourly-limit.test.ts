@@ -75,7 +75,7 @@ describe('the count of a chain', () => {
   });
 });
 
-test('lets only one of two concurrent callers notify operators', async () => {
+test('records a notification once, whoever else does so at the same time', async () => {
   const table = new MemoryTable();
   const limits = createLimits(table);
   await Promise.all(names(0, 5).map((execution) => limits.count('hub', { execution, nowMs })));

@@ -5,8 +5,8 @@ import {
   defaultFleetPerHour,
   fleetScope,
   markNotified,
+  needsNotification,
   uncountStart,
-  unmarkNotified,
   type Lifted,
   type StartSlot,
   type Starts,
@@ -166,7 +166,7 @@ export class Limits extends LimitRecords {
     await Promise.all([release(chain, calls), release(fleetScope, false)]);
   }
 
-  /** Returns true for the one caller that should notify operators that failovers are held back. */
+  /** Records that operators have been notified that failovers are held back. */
   markNotified(
     scope: string,
     options: { readonly notification: Notification; readonly nowMs: EpochMs },
@@ -183,21 +183,12 @@ export class Limits extends LimitRecords {
     );
   }
 
-  /** Undoes `markNotified` after the notification failed. */
-  async unmarkNotified(
+  needsNotification(
     scope: string,
-    options: { readonly notification: Notification; readonly nowMs: EpochMs },
-    signal?: AbortSignal,
-  ): Promise<void> {
-    await this.#change(
-      scope,
-      (record) =>
-        unmarkNotified(record, options.notification, {
-          maxPerHour: this.#getMax(scope),
-          nowMs: options.nowMs,
-        }),
-      signal,
-    );
+    record: Starts | undefined,
+    { by, nowMs }: { readonly by: Notification['by']; readonly nowMs: EpochMs },
+  ): boolean {
+    return needsNotification(record, by, { maxPerHour: this.#getMax(scope), nowMs });
   }
 
   /** Returns false if there is nothing to change. */

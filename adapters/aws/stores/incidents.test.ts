@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../../core/failover/fencing/incident.ts';
-import { amber, birch, run, t, v } from '../../../test/support/core.ts';
+import { amber, birch, t, v } from '../../../test/support/core.ts';
 import { get, ifAbsent, ifEqual, put, stored } from '../../../test/support/aws/dynamo-requests.ts';
 import { conditionFailed, tableWith } from '../../../test/support/aws/dynamo-wire.ts';
 import { someSignal, type FakeResponse } from '../../../test/support/chains/wire.ts';
@@ -112,13 +112,4 @@ describe("the id of an incident's approval request", () => {
       incidentsWith(stored(pk, { open })).incidents.readRequestId(id),
     ).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
-});
-
-test('only the first execution that ends for a reason reports it', async () => {
-  const item = { pk: `incident#${id}#reported#Denied`, execution: 'one' };
-  const { sent, incidents, signal } = incidentsWith({}, conditionFailed(item));
-  const mark = (name: string) =>
-    incidents.markReported(id, { reason: 'Denied', execution: run(name) }, signal);
-  expect([await mark('one'), await mark('two')]).toEqual([true, false]);
-  expect(sent[0]).toEqual(put(item.pk, item, ifAbsent, signal));
 });

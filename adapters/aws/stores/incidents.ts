@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { incident, type Incident } from '../../../core/failover/fencing/incident.ts';
-import { nodeId, type ExecutionName, type NodeId } from '../../../core/safety/ids.ts';
+import { nodeId, type NodeId } from '../../../core/safety/ids.ts';
 import { absent, putIf, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
@@ -9,7 +9,6 @@ const incidentKeys = {
   incident: (machine: string) => `watch##machine#${machine}#home`,
   index: () => 'watch##machines#home',
   request: (id: string) => `approvals##incident#${id}`,
-  reported: (id: string, reason: string) => `incident#${id}#reported#${reason}`,
 } as const;
 
 const indexEntry = z.object({ machine: nodeId, id: incident.shape.id, openedMs: z.number() });
@@ -75,15 +74,6 @@ export class Incidents {
         ? absent
         : { text: '#open = :seen', values: { ':seen': change.from } };
     return putIf(this.#table, incidentKeys.request(id), { open: change.to }, unchanged, signal);
-  }
-
-  /** Returns true for the first execution of the incident that ends for this reason. */
-  markReported(
-    id: string,
-    { reason, execution }: { readonly reason: string; readonly execution: ExecutionName },
-    signal?: AbortSignal,
-  ): Promise<boolean> {
-    return putIf(this.#table, incidentKeys.reported(id, reason), { execution }, absent, signal);
   }
 
   async #changeIndex(

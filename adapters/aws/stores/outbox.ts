@@ -9,6 +9,8 @@ import { conditionParts, itemKeys, readParsed, updateItem, type Table } from './
  */
 
 export const slackOutbox = 'slack';
+/** See functions/alerts/deferred-alerts.ts. */
+export const topicOutbox = 'topic';
 export const getRelayOutbox = (destination: string): string => `relay#${destination}`;
 
 const prefix = 'alert:';
@@ -85,7 +87,7 @@ export class Outbox {
     );
   }
 
-  /** Only the lock's owner calls this. */
+  /** Only the outbox's one sender calls this. */
   async remove(
     chat: string,
     { ids, sent, sentMs }: { ids: readonly string[] } & Omit<OutboxState, 'waiting'>,

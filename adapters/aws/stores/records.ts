@@ -34,7 +34,7 @@ export const createRecords = (table: Table) => {
     ...failoverRecords(table),
     ...watchRecords(table),
     health: new HealthRecords(table),
-    sentAlerts: new SentAlerts(table),
+    sentAlerts: new SentAlerts(table) as Pick<SentAlerts, keyof SentAlerts>,
     monitored: new MonitoredRecords(table),
     journal: new Journal(table),
     machines: new MachineRecords(table),

@@ -19,7 +19,7 @@ const message = z.strictObject({
   at: z.string().optional(),
   over: z.boolean().optional(),
   stage: z.number().optional(),
-  /** Set if Baton itself called an operator with it. */
+  /** Only releases up to 0.6.0 write it. */
   isPage: z.boolean().optional(),
 });
 const log = z.strictObject({
@@ -46,19 +46,6 @@ export const findDelivered = (messages: Log['messages'], alert: LoggedMessage): 
     .filter((entry) => entry.id === alert.id || supersedes(entry, alert))
     .flatMap(({ taken }) => taken);
 
-/** An alarm follows the page about its cause within this time. */
-const alarmDelayMs = 10 * 60_000;
-/** It may even fire shortly after that cause has ended. */
-const alarmLagMs = 3 * 60_000;
-
-const findPaged = (messages: Log['messages'], atMs: number): string[] => {
-  const ends = messages.filter((entry) => entry.over && atMs - getTimeMs(entry) > alarmLagMs);
-  return messages
-    .filter((entry) => entry.isPage && atMs - getTimeMs(entry) <= alarmDelayMs)
-    .filter((page) => !ends.some((end) => supersedes(end, page)))
-    .flatMap(({ taken }) => taken);
-};
-
 const pk = itemKeys.relay();
 
 export class RelayLog {
@@ -74,14 +61,6 @@ export class RelayLog {
    */
   async takenBy(alert: LoggedMessage, signal?: AbortSignal): Promise<readonly string[]> {
     return findDelivered((await this.#read(signal))?.messages ?? [], alert);
-  }
-
-  /**
-   * The destinations that have a recent page, which would explain an alarm at this time.
-   * @throws BatonError LeaseUnreachable or LeaseInvalid.
-   */
-  async listPaged(at: string, signal?: AbortSignal): Promise<readonly string[]> {
-    return findPaged((await this.#read(signal))?.messages ?? [], Date.parse(at));
   }
 
   /**
@@ -113,7 +92,7 @@ export class RelayLog {
 
 const withNames = (
   found: Log | undefined,
-  { id, key, at, over, stage, isPage }: LoggedMessage,
+  { id, key, at, over, stage }: LoggedMessage,
   names: readonly string[],
 ): Log => {
   const { version, messages } = found ?? { version: 0, messages: [] };
@@ -123,6 +102,6 @@ const withNames = (
   return {
     ...found,
     version: version + 1,
-    messages: [...others, { ...before, id, key, at, over, stage, isPage, taken }],
+    messages: [...others, { ...before, id, key, at, over, stage, taken }],
   };
 };

@@ -15,13 +15,20 @@ const sentAlert = z.strictObject({
   sentMs: z.number().nullable(),
   /** A sender has been publishing a message since then. */
   claimedMs: z.number().nullable(),
-  /** Random, because a write that finds exactly its own item counts as done. */
+  /**
+   * Random, because a write that finds exactly its own item counts as done. It stays after a
+   * publication that has failed, because that may have arrived all the same.
+   */
   claimedBy: z.string().optional(),
   /** The validators that an alert of duty health has covered, over all shards. */
   validators: z.array(validatorId),
   version: z.number().int(),
 });
 export type SentAlert = z.infer<typeof sentAlert>;
+
+/** The stage at which operators have the alert, or -1 if they do not. */
+export const getOpenStage = (sent: SentAlert | undefined): number =>
+  sent === undefined || sent.over ? -1 : (sent.stage ?? 0);
 
 export interface AlertKey {
   readonly key: string;

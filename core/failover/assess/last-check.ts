@@ -101,16 +101,18 @@ export interface HolderObservation {
   readonly waitsFor: WaitsFor;
   readonly report: NodeReport | undefined;
   readonly isSilent: boolean;
+  /** See core/watch/probation.ts. */
+  readonly isRelapsing?: boolean;
 }
 
 /** Refuses if the failure for which an automatic failover was approved has ended. */
 export const checkStillFailing = (
   { validator }: Plan,
-  { verdict, waitsFor, report, isSilent }: HolderObservation,
+  { verdict, waitsFor, report, isSilent, isRelapsing }: HolderObservation,
 ): BatonError | null => {
   const fix = `baton status ${validator}`;
   if (verdict === 'healthy' || verdict === 'suspect') {
-    return new BatonError('Recovered', `${validator} signs again`, { fix });
+    return isRelapsing ? null : new BatonError('Recovered', `${validator} signs again`, { fix });
   }
   if (verdict === 'inactive')
     return new BatonError('Unobservable', explainNoDuties(validator), { fix });

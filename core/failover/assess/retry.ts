@@ -1,6 +1,7 @@
 import type { ExecutionName, NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { isMidMove } from '../../safety/resumption.ts';
+import { reportsFailure } from '../../watch/halted-chain.ts';
 import {
   type Attempt,
   countTries,
@@ -51,6 +52,9 @@ const unanswered: Backoff = { initialMs: 60_000, maxMs: 1_800_000 };
 
 /** The validators of a lost machine that is back need time to catch up, and each would page alone. */
 const catchingUp: Backoff = { initialMs: 30_000, maxMs: 120_000 };
+
+/** A holder that kept failing, and signed whenever Assess looked, is now down for good. */
+const relapsed: Backoff = { initialMs: 2_000, maxMs: 4_000 };
 
 const backoffByReason: Readonly<Record<string, Backoff>> = {
   Expired: unanswered,
@@ -173,10 +177,12 @@ const waitsForLimits = ({ config, outage }: RetryFacts, reason: string): boolean
     reason === 'CircuitBreaker' ||
     (reason === 'NotSigning' && config.policy.approvers.length === 0));
 
-const getBackoff = ({ lease, silent }: RetryFacts, after: Attempt): Backoff => {
+const getBackoff = ({ lease, silent, reports }: RetryFacts, after: Attempt): Backoff => {
   const reason = getEndReason(after);
   const isHolderBack = lease.phase === 'HELD' && !silent.includes(lease.holder);
   if (reason === 'Withdrawn' && isHolderBack && !after.move?.askedFor) return catchingUp;
+  if (reason === 'Recovered' && (!isHolderBack || reportsFailure(reports[lease.holder])))
+    return relapsed;
   return backoffByReason[reason] ?? temporary;
 };
 

@@ -51,6 +51,7 @@ export const incident = z.object({
   openedMs: z.number(),
   /** Sorted by validator. */
   members: z.tuple([member], member),
+  /** Watch has handed its page to the sender. */
   isPaged: z.boolean(),
   closedMs: z.number().optional(),
   /** Random, because two watchers that write the same item would both succeed. */

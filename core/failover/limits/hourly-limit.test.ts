@@ -11,8 +11,8 @@ import {
   listRecentStarts,
   countStarts,
   markNotified,
+  needsNotification,
   uncountStart,
-  unmarkNotified,
   type Starts,
 } from './hourly-limit.ts';
 
@@ -119,29 +119,17 @@ test('operators are notified once an hour for each cause', () => {
   const first = markNotified(undefined, { id: 'one', by: 'freeze' }, at(begin)) ?? undefined;
   expect(first).toMatchObject({ told: { id: 'one', by: 'freeze', atMs: begin } });
   expect(markNotified(first, { id: 'two', by: 'freeze' }, at(begin + hourMs - 1))).toBe(null);
+  expect(needsNotification(first, 'freeze', at(begin + hourMs - 1))).toBe(false);
+  expect(needsNotification(first, 'freeze', at(begin + hourMs))).toBe(true);
   // The limit is not reported while it has room.
-  expect(markNotified(first, { id: 'two', by: 'limit' }, at(begin + 1))).toBe(null);
+  expect(needsNotification(first, 'limit', at(begin + 1))).toBe(false);
   const full = countStarts(first, names(2), at(begin)).next ?? undefined;
-  expect(markNotified(full, { id: 'two', by: 'limit' }, at(begin + 1))).toMatchObject({
-    told: { id: 'two', by: 'limit' },
-  });
-  expect(markNotified(first, { id: 'two', by: 'freeze' }, at(begin + hourMs))).toMatchObject({
-    told: { id: 'two' },
-  });
-  expect(unmarkNotified(first, { id: 'two', by: 'freeze' }, at(begin))).toBe(null);
-  expect(unmarkNotified(first, { id: 'one', by: 'freeze' }, at(begin))).toEqual({
-    version: 2,
-    most: 2,
-    started: [],
-  });
+  expect(needsNotification(full, 'limit', at(begin + 1))).toBe(true);
 });
 
 test('notifications and starts do not overwrite each other', () => {
   const item = { id: 'one', by: 'limit' } as const;
   const counted = countStarts(undefined, [run('a')], at(begin)).next ?? undefined;
-  for (const record of [undefined, counted]) {
-    expect(unmarkNotified(record, item, at(begin))).toBe(null);
-  }
   const notified = markNotified(counted, item, at(begin, 1)) ?? undefined;
   expect(started(notified)).toEqual(['a']);
   expect(countStarts(notified, [run('b')], at(begin)).next).toMatchObject({
@@ -168,15 +156,5 @@ test('after twenty alerts only retries start, and operators learn of the limit',
   const record = { version: 1, most: 2, started: refused };
   const retry = run('hub-1.t1.again-ab');
   expect([...countStarts(record, [run('new'), retry], at(begin)).slots.keys()]).toEqual([retry]);
-  expect(markNotified(record, { id: 'one', by: 'limit' }, at(begin))?.told).toEqual({
-    id: 'one',
-    by: 'limit',
-    atMs: begin,
-  });
-});
-
-test('failovers that were not refused count only against the limit', () => {
-  const context = at(begin, maxRefused + 1);
-  const record = countStarts(undefined, names(maxRefused), context).next ?? undefined;
-  expect([...countStarts(record, [run('new')], context).slots.keys()]).toEqual(['new']);
+  expect(needsNotification(record, 'limit', at(begin))).toBe(true);
 });

@@ -44,10 +44,7 @@ export const starts = z.object({
   most: z.number().int().min(1),
   /** Oldest first. */
   started: z.array(start).max(1_000),
-  /**
-   * When operators were last notified that failovers are held back, and why. `id` identifies the
-   * sender, because two may try at the same moment.
-   */
+  /** When operators were last notified that failovers are held back, and why. */
   told: z
     .object({ atMs, id: z.string().min(1).max(40), by: z.enum(['limit', 'freeze']) })
     .optional(),
@@ -167,32 +164,23 @@ export const uncountStart = (
   });
 };
 
-/**
- * The caller whose write succeeds sends the notification. Returns null if operators were already
- * notified of this cause within the hour, or if a slot has become free meanwhile.
- */
+/** False if operators were notified of this cause within the hour, or if a slot has become free. */
+export const needsNotification = (
+  record: Starts | undefined,
+  by: Notification['by'],
+  { maxPerHour, nowMs }: LimitContext,
+): boolean => {
+  if (getNotifiedCause(record, nowMs) === by) return false;
+  const recent = listRecentStarts(record, nowMs);
+  return by === 'freeze' || hasAlertedEnough(recent) || countUnusedSlots(recent, maxPerHour) === 0;
+};
+
+/** Records a notification that has been delivered. Returns null if it is recorded already. */
 export const markNotified = (
   record: Starts | undefined,
   notification: Notification,
   context: LimitContext,
-): Starts | null => {
-  if (getNotifiedCause(record, context.nowMs) === notification.by) return null;
-  const recent = listRecentStarts(record, context.nowMs);
-  const hasRoom = !hasAlertedEnough(recent) && countUnusedSlots(recent, context.maxPerHour) > 0;
-  if (notification.by === 'limit' && hasRoom) return null;
-  return applyChange(record, context, { told: { ...notification, atMs: context.nowMs } });
-};
-
-/**
- * Undoes `markNotified` after a failed send, so that another caller can try. Returns null if
- * another caller has taken over.
- */
-export const unmarkNotified = (
-  record: Starts | undefined,
-  notification: Notification,
-  context: LimitContext,
-): Starts | null => {
-  if (record?.told?.id !== notification.id) return null;
-  const { told: _, ...rest } = applyChange(record, context, {});
-  return rest;
-};
+): Starts | null =>
+  getNotifiedCause(record, context.nowMs) === notification.by
+    ? null
+    : applyChange(record, context, { told: { ...notification, atMs: context.nowMs } });

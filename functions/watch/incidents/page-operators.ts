@@ -11,7 +11,12 @@ import { formatList } from '../../../core/format.ts';
 import { getScope, nameWithChain } from '../../../core/alerts/scope.ts';
 import { formatSeenStatus } from '../../../core/view/signing-status.ts';
 import { buildValidatorStatus } from '../../../core/view/status.ts';
-import { getOutagePage, outageStages, type Outage } from '../../../core/watch/outage.ts';
+import {
+  getOutagePage,
+  outageStages,
+  type Outage,
+  type PagedState,
+} from '../../../core/watch/outage.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { type SenderDeps, sendAlert } from '../../alerts/send-alert.ts';
 import type { Deps } from '../../middleware/deps.ts';
@@ -29,7 +34,7 @@ const batchWindowMs = durationMs(1_000);
 
 interface PageReason {
   readonly config: ValidatorConfig;
-  readonly state: 'unobservable' | 'halted' | 'failing';
+  readonly state: PagedState;
   readonly details: string;
   readonly outage: Outage;
   readonly vantage: string;
@@ -79,7 +84,7 @@ const describe = async (
   return lines ?? plain;
 };
 
-const runbooks: Readonly<Record<PageReason['state'], string>> = {
+const runbooks: Readonly<Record<PagedState, string>> = {
   unobservable: problemKinds.Unobservable.runbook,
   halted: problemKinds.Halted.runbook,
   failing: problemKinds.Down.runbook,

@@ -1,48 +1,36 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
 import { networkLabel } from '../../../core/config/networks.ts';
-import { earlyStartMs, hasFailedDuring, isStartedFor } from '../../../core/failover/endings.ts';
+import { hasFailedDuring, isStartedFor } from '../../../core/failover/endings.ts';
 import { formatList } from '../../../core/format.ts';
 import { buildOutageResolution, type OutageEnd } from '../../../core/alerts/outage-end.ts';
 import { getOngoingOutage, getOutagePage, outageStages } from '../../../core/watch/outage.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
-import { type SenderDeps, sendAlert } from '../../alerts/send-alert.ts';
+import { deferAlert, type DeferDeps } from '../../alerts/deferred-alerts.ts';
+import { readSent, sendAlert } from '../../alerts/send-alert.ts';
 import type { Deps } from '../../middleware/deps.ts';
-import { readIncident } from '../../queries/incident.ts';
 import type { WatchState } from '../watch-state.ts';
 
-type ResolveDeps = SenderDeps & Pick<Deps, 'lease' | 'approvals'>;
+type ResolveDeps = DeferDeps & Pick<Deps, 'lease' | 'approvals'>;
 
 const getOpenPage = ({ outage }: WatchState): string | undefined =>
   getOngoingOutage(outage?.record)?.page;
 
-/** Whether an execution has paged about this outage, with a request or with its failure. */
-const hasWorkflowPaged = async (
+/**
+ * The sender resolves only what it has opened. It has no record of what an earlier release has
+ * published, or anyone without the table, so then a request or a failure is reason enough.
+ */
+const mayBeOpen = async (
   deps: ResolveDeps,
   { config, outage, attempts }: OutageEnd,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const own = attempts.filter((attempt) => isStartedFor(attempt, outage));
-  const failed = attempts.filter((attempt) => hasFailedDuring(attempt, outage));
-  if (own.length === 0 && failed.length === 0) return false;
-  const [request, incidents] = await Promise.all([
-    deps.approvals.findOpen(config.id, signal),
-    Promise.all(config.nodes.map(({ id }) => readIncident(deps, config, id, signal))),
-  ]);
-  const hasAsked =
-    request !== undefined &&
-    (own.some(({ execution }) => execution === request.execution) ||
-      (request.createdAtMs ?? -Infinity) >= outage.beganMs);
-  if (hasAsked && request.purpose === 'approval' && !request.batch && !request.joins) return true;
-  const firstMs = Math.min(...[...own, ...failed].map(({ startedMs }) => startedMs));
-  // The executions of a lost machine report under that machine's page.
-  const wasLost = incidents.some(
-    (found) =>
-      found &&
-      found.openedMs <= firstMs + earlyStartMs &&
-      (found.closedMs ?? Infinity) >= outage.beganMs,
-  );
-  return (hasAsked || failed.length > 0) && !wasLost;
+  const key = getOutagePage(config.id, outage);
+  if (outage.page === key || (await readSent(deps, { key }, signal))) return true;
+  if (attempts.some((attempt) => hasFailedDuring(attempt, outage))) return true;
+  if (!attempts.some((attempt) => isStartedFor(attempt, outage))) return false;
+  const request = await deps.approvals.findOpen(config.id, signal);
+  return request !== undefined && !request.batch && (request.createdAtMs ?? 0) >= outage.beganMs;
 };
 
 /** Only the last to recover are known. Any chain may have been among those out of sight. */
@@ -89,16 +77,25 @@ export class PageResolver {
   /**
    * A page about several validators is resolved when the last of them has recovered. Never rejects:
    * after a failure, the next call tries again.
+   * @param isLastCall Survey then does, for the home vantage.
    */
-  async resolve(states: Iterable<WatchState>, signal: AbortSignal): Promise<void> {
+  async resolve(
+    states: Iterable<WatchState>,
+    signal: AbortSignal,
+    isLastCall = false,
+  ): Promise<void> {
     if (this.#ended.size === 0) return;
+    const vantage = this.#vantage;
     const open = new Set([...states].map(getOpenPage));
     const due = [...this.#ended].filter(([page]) => !open.has(page));
     await Promise.all(
-      due.map(async ([page, ends]) => {
-        const notice = await this.#buildNotice(page, ends, signal);
-        const alert = { key: page, vantage: this.#vantage, notice };
-        if (!notice || (await sendAlert(this.#deps, alert, signal))) this.#ended.delete(page);
+      due.map(async ([key, ends]) => {
+        const notice = await this.#buildNotice(key, ends, signal);
+        if (!notice || (await sendAlert(this.#deps, { key, vantage, notice }, signal))) {
+          this.#ended.delete(key);
+        } else if (isLastCall && vantage === homeVantage) {
+          await deferAlert(this.#deps, { key, notice }, signal);
+        }
       }),
     );
   }
@@ -119,9 +116,9 @@ export class PageResolver {
       return { ...plain, stage: outageStages.halted };
     if (this.#vantage !== homeVantage) return plain;
     // A needless resolution is better than an incident that stays open.
-    const mayBeOpen = outage.page === page || outage.sinceMs !== null;
+    const wasDown = outage.page === page || outage.sinceMs !== null;
     return this.#readResolution(page, end, signal).catch(
-      logAndReturn(`Reading how the outage of ${config.id} ended`, mayBeOpen ? plain : null),
+      logAndReturn(`Reading how the outage of ${config.id} ended`, wasDown ? plain : null),
     );
   }
 
@@ -133,7 +130,7 @@ export class PageResolver {
     const deps = this.#deps;
     const { id } = seen.config;
     const end = { ...seen, attempts: await deps.records.journal.readAttempts(id, signal) };
-    if (end.outage.page !== page && !(await hasWorkflowPaged(deps, end, signal))) return null;
+    if (!(await mayBeOpen(deps, end, signal))) return null;
     const [lease, history] = await Promise.all([
       deps.lease.read(id, signal),
       deps.records.readHistory(id, signal),

@@ -1,7 +1,6 @@
 import type { IndexEntry } from '../../../adapters/aws/stores/incidents.ts';
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
-import type { Notice } from '../../../core/approvals/notice.ts';
 import {
   getSlotName,
   hasRecovered,
@@ -9,7 +8,9 @@ import {
 } from '../../../core/failover/fencing/incident.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { buildIncidentPage, buildIncidentResolution } from '../../../core/alerts/incident.ts';
-import { sendAlert } from '../../alerts/send-alert.ts';
+import { firstSenderMs } from '../../../core/problems/kinds.ts';
+import { noteNews, sendAlert } from '../../alerts/send-alert.ts';
+import { manyDown, sendUnlessFolded } from '../../alerts/shared-cause.ts';
 import type { Deps } from '../../middleware/deps.ts';
 import { isStillLost, readMachineRequest, type MachineRequest } from '../../queries/incident.ts';
 
@@ -30,8 +31,6 @@ interface Tracking {
 }
 
 const maxConcurrent = 10;
-/** The request for approval is the better page, because it says how to answer. */
-const requestWaitMs = 20_000;
 /** After this time, a watcher finishes what another has begun. */
 const takeOverMs = 30_000;
 
@@ -68,14 +67,8 @@ const releaseUnusedSlots = async (
   }
 };
 
-const send = (
-  { deps, vantage, signal }: Tracking,
-  { page }: Incident,
-  notice: Notice,
-): Promise<boolean> => sendAlert(deps, { key: page, vantage, notice }, signal);
-
 const resolve = async (tracking: Tracking, incident: Incident): Promise<void> => {
-  const { deps, signal } = tracking;
+  const { deps, vantage, signal } = tracking;
   const closed = {
     ...incident,
     version: incident.version + 1,
@@ -83,22 +76,28 @@ const resolve = async (tracking: Tracking, incident: Incident): Promise<void> =>
     writer: deps.randomHex(4),
   };
   if (!(await deps.records.incidents.write(closed, signal))) return;
-  if (!(await send(tracking, closed, buildIncidentResolution(closed)))) return;
+  const alert = { key: closed.page, vantage, notice: buildIncidentResolution(closed) };
+  if (!(await sendAlert(deps, alert, signal))) return;
   await deps.records.incidents.unlist(incident.id, signal);
   await releaseUnusedSlots(tracking, incident);
 };
 
-/** Survey leaves the paging to an incident only once it is marked as paged. */
+/** The request for approval is the better page, because it says how to answer. */
 const pageIfDue = async (
-  tracking: Tracking,
+  { deps, vantage, signal }: Tracking,
   incident: Incident,
-  hasRequest: boolean,
+  request: ApprovalRecord | undefined,
 ): Promise<void> => {
-  const { deps, signal } = tracking;
-  const expectsRequest = incident.members.some(({ mode }) => mode === 'approve');
-  const isEarly = deps.clock.epochMs() - incident.openedMs < requestWaitMs;
-  if (incident.isPaged || (expectsRequest && isEarly && !hasRequest)) return;
-  if (!hasRequest && !(await send(tracking, incident, buildIncidentPage(incident)))) return;
+  const { page: key, machine, members, openedMs, isPaged } = incident;
+  const expectsRequest = request !== undefined || members.some(({ mode }) => mode === 'approve');
+  const isEarly = deps.clock.epochMs() - (request?.createdAtMs ?? openedMs) < firstSenderMs;
+  if (isPaged || (expectsRequest && isEarly)) return;
+  const alert = { key, vantage, notice: buildIncidentPage(incident) };
+  const caused = { ...alert, cause: manyDown, subject: machine };
+  const delivery = await sendUnlessFolded(deps, caused, signal);
+  if (delivery === 'failed') return;
+  // Its item then shows that there is no page to resolve.
+  if (delivery === 'folded') await noteNews(deps, alert, signal);
   const paged = {
     ...incident,
     version: incident.version + 1,
@@ -147,7 +146,7 @@ const track = async (tracking: Tracking, entry: IndexEntry): Promise<void> => {
   const request = await readMachineRequest(deps, { incident, read }, signal);
   if (request) await withdrawOutdated(tracking, incident, request);
   if (await haveAllRecovered(tracking, incident)) await resolve(tracking, incident);
-  else await pageIfDue(tracking, incident, request !== undefined);
+  else await pageIfDue(tracking, incident, request?.record);
 };
 
 /** @returns whether any incident is open. */

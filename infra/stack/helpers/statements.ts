@@ -113,6 +113,19 @@ export const takeTopicTurn = allowItems(
 export const publishToTopic = allow('TellPeople', 'sns:Publish', ref('Topic'));
 export const publishAlerts = [takeTopicTurn, publishToTopic];
 
+/** For functions/alerts/send-alert.ts. */
+export const recordAlerts = allowItems(
+  'RecordAlerts',
+  ['dynamodb:GetItem', 'dynamodb:PutItem'],
+  ['watch##alert#*#home'],
+);
+/** For functions/alerts/deferred-alerts.ts. */
+export const deferAlerts = allowItems(
+  'DeferAlerts',
+  ['dynamodb:GetItem', 'dynamodb:UpdateItem'],
+  ['outbox#topic'],
+);
+
 export const sendDeadLetters = allow(
   'KeepFailedEvents',
   'sqs:SendMessage',

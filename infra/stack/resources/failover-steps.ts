@@ -7,7 +7,9 @@ import {
   describeClaimant,
   describeTable,
   logVotes,
+  deferAlerts,
   publishAlerts,
+  recordAlerts,
   putItems,
   readApprovals,
   readItems,
@@ -92,6 +94,8 @@ export const failoverSteps = {
       readVaultLabel,
       putItems('StoreApproval', ['approval#*', 'approvals#*', 'looks#*', 'batch#*#approval']),
       ...publishAlerts,
+      recordAlerts,
+      deferAlerts,
       // Remembers which Slack message shows the request.
       when(
         'HasSlack',
@@ -199,7 +203,7 @@ export const failoverSteps = {
       allow('SeeExecutions', 'states:DescribeExecution', executionArns),
       describeTable,
       recordAttempt,
-      // Lets only the first of a lost machine's failovers report a cause.
+      // Only the stable function of release 0.6.0 needs this, during a canary upgrade.
       putItems('NoteReported', ['incident#*']),
       // Ends a withdrawn request by removing its deadline, and frees its slot in the hourly limits.
       allowItems(
@@ -209,8 +213,10 @@ export const failoverSteps = {
         ['pk', 'state', 'expiresAtMs', 'version'],
       ),
       countStarts,
-      // Closes the page for an approval request that got no response.
+      // Reports the ending, and closes the page of a request that got no response.
       ...publishAlerts,
+      recordAlerts,
+      deferAlerts,
     ],
   }),
 } satisfies Resources;

@@ -17,6 +17,7 @@ import {
 import { allow, allowItems } from '../helpers/iam.ts';
 import { dropEvent, lambda } from '../helpers/lambda.ts';
 import {
+  deferAlerts,
   describeClaimant,
   describeTable,
   listItemNames,
@@ -83,7 +84,7 @@ export const survey = {
       // Finds a member that is missing from its validator's nodes.
       listItemNames,
       tripBreaker,
-      { ...readApprovals(), Action: readActions },
+      { ...readApprovals(['batch']), Action: readActions },
       describeClaimant,
       describeTable,
       // Remembers which reports it has seen and which problems it has paged about.
@@ -98,6 +99,7 @@ export const survey = {
         approvingRoles.map((role) => iamArn(`group/${stack}-assume-${role}`)),
       ),
       ...publishAlerts,
+      deferAlerts,
     ],
   }),
   // The first shard writes the fleet's metrics. SurveySilent fires if any shard goes silent.

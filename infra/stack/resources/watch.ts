@@ -23,6 +23,8 @@ import {
   publishAlerts,
   putItems,
   readItems,
+  deferAlerts,
+  recordAlerts,
   recordAttempt,
   sendDeadLetters,
   sendDocument,
@@ -143,6 +145,7 @@ export const watch = {
       allow('WithdrawRequest', 'states:SendTaskFailure', '*'),
       // Reports a verdict, or that a chain cannot be observed.
       publishToTopic,
+      when('Home', deferAlerts),
       // Pings the SSM agent of a silent holder. The document changes nothing.
       ...sendDocument('InspectDocument').map((statement) => when('Home', statement)),
       when('Home', allow('FindPing', 'ssm:ListCommands', '*')),
@@ -218,6 +221,7 @@ export const watch = {
       countStarts,
       // Reports that failovers are being held back.
       ...publishAlerts,
+      recordAlerts,
       sendDeadLetters,
     ],
   }),

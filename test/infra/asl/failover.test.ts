@@ -539,9 +539,15 @@ describe('an end reports the real cause', () => {
     expect(result.status === 'FAILED' && result.cause).toMatchSnapshot();
   });
   test('if Conclude fails, an operator is still paged and nothing is guessed', async () => {
-    const { result, states, concluded } = await execute({
+    const { result, states, calls, ...ran } = await execute({
       Fence: ['silence'],
       Conclude: ['silence'],
+    });
+    const { attributes, ...concluded } = ran.concluded as { attributes: { page: string } };
+    // Its key is that of all such pages in ten minutes.
+    expect(attributes.page).toMatch(/^\d{32}$/);
+    expect(calls.at(-1)?.args).toMatchObject({
+      MessageAttributes: { page: { StringValue: attributes.page } },
     });
     expect(concluded).toMatchObject({
       what: expect.stringContaining('States.Timeout') as string,

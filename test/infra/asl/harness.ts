@@ -1,6 +1,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { pagesOperator } from '../../../core/failover/endings.ts';
 import { describeStateFailure } from '../../../core/view/format.ts';
 import {
   assess,
@@ -191,6 +192,7 @@ export const execute = async (
   const states: string[] = [];
   const history: HistoryEntry[] = [];
   let concluded: unknown;
+  let ending: ReturnType<typeof conclude.input.parse> | undefined;
   const invoke = async (call: TaskCall): Promise<TaskReply> => {
     calls.push(call);
     if (call.resource.endsWith('sns:publish')) {
@@ -201,7 +203,8 @@ export const execute = async (
     const args = call.args as { FunctionName: string; Payload: Record<string, unknown> };
     inputs[call.state as keyof typeof inputs].parse(args.Payload);
     if (call.state === 'Conclude' && !left.has('Conclude')) {
-      const { what, thrown, next } = conclude.input.parse(args.Payload);
+      ending = conclude.input.parse(args.Payload);
+      const { what, thrown, next } = ending;
       const message =
         `${what} ${thrown ? describeStateFailure(thrown.state, thrown.error, thrown.cause) : ''}`.trim();
       return { ok: true, result: { Payload: { sentence: message, who: 'as read', next } } };
@@ -253,6 +256,14 @@ export const execute = async (
     },
   });
   const result = await clock.run(run.run());
+  // This Conclude sends nothing, so the workflow must publish exactly what the real one would.
+  if (ending && !states.includes('SelfTested')) {
+    const wentOnward =
+      states.filter((state) => state === 'ReleaseKey').length > 1 && states.includes('Reassess');
+    expect(pagesOperator({ ...ending, wentOnward }), ending.end).toBe(
+      states.includes('CallPerson'),
+    );
+  }
   record({ substitutions: values, execution, history, result });
   return { result, calls, tookMs: clock.monotonicMs(), states, concluded };
 };

@@ -19,6 +19,7 @@ import { FakeWorld, never } from '../../support/deps.ts';
 import { recordAgedCalls } from './age.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
+import { recordDeferredCalls } from './deferred.ts';
 import { recordDrainCalls } from './drain.ts';
 import { recordFenceCalls } from './fences.ts';
 import { clientsOfFunction, recordOperatorCalls, storeItem } from './operators.ts';
@@ -125,6 +126,8 @@ const selectStacks = ({ home, away }: Stacks, call: Call): readonly Stack[] => {
   // It also drives the drains, which alone need these.
   const isDrainCall = ['ListExecutions', 'DescribeTable'].includes(call.action);
   if (isDrainCall || /"(config##drains|batch#|survey#|table")/.test(key)) return [home];
+  // Only the home watcher leaves a message to the survey.
+  if (key === '["outbox#topic"]') return [home];
   // Every vantage may record a lost machine.
   if (key.startsWith('["watch##machine') && call.action === 'PutItem') return [home, away];
   if (/#(home|away)"/.test(key)) return [key.includes('#away"') ? away : home];
@@ -516,6 +519,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordFenceCalls(recorder.onCall);
   await recordSharedMachineCalls(recorder.onCall);
   await recordLostMachineCalls(recorder.onCall);
+  await recordDeferredCalls(recorder.onCall);
   await recordRentedCalls(recorder.onCall);
   await recordReservation(recorder.onCall);
   await recordFaultOfDaemon(recorder.onCall);

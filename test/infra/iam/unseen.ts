@@ -98,8 +98,15 @@ export const unseen: Readonly<Record<string, string>> = {
     'read when two operators lower the starting watermark; see functions/failover/lower-floor.test.ts',
 
   'WatchRole Freeze ': freezes,
-  'StartOnAlarmRole TellPeople ':
-    'the simulator has one validator, so the hourly limit never applies; see functions/watch/hourly-limit.integration.test.ts',
+  ...Object.fromEntries(
+    ['TellPeople', 'RecordAlerts'].map((statement) => [
+      `StartOnAlarmRole ${statement} `,
+      'the simulator has one validator, so the hourly limit never applies; see functions/watch/hourly-limit.integration.test.ts',
+    ]),
+  ),
+  'RequestApprovalRole DeferAlerts ':
+    'for the end of a replaced request while SNS is down; Conclude runs the same code',
+  'ConcludeRole NoteReported ': 'the stable function of 0.6.0 makes this call in a canary upgrade',
   ...Object.fromEntries(
     ['StartOnAlarm', 'TakeRequest', 'AlertTest', 'Slack'].map((name) => [
       `${name}Role TakeTurn `,

@@ -12,6 +12,10 @@ const plants = [
   { part: 'end', from: '"sentence": "{% $told %}"', to: '"sentence": "{% $uppercase($told) %}"' },
 ] as const;
 
+/** The key of the workflow's own page follows from the clock. */
+const withoutTime = (trace: Trace | undefined): unknown =>
+  JSON.parse(JSON.stringify(trace).replaceAll(/\b0{25}\d{7}\b/g, 'PAGE'));
+
 const folder = tempDirForFile('baton-replay-');
 const executions = await recordExecutions(folder);
 let completed: RecordedExecution;
@@ -39,7 +43,7 @@ beforeAll(async () => {
 
 for (const [index, execution] of executions.entries()) {
   test(`execution ${index + 1} is the same on LocalStack: ${execution.test}`, () => {
-    expect(traces[index]).toEqual(toTrace(execution));
+    expect(withoutTime(traces[index])).toEqual(withoutTime(toTrace(execution)));
   });
 }
 

@@ -82,6 +82,8 @@ export class Chain {
   lastVote: Watermark | null = null;
   /** All vantages share one fault: none shows the signatures that landed. */
   blindToSignatures = false;
+  /** Whether the vote for this height comes too late for its block. */
+  isVoteLate: (height: number) => boolean = () => false;
   readonly #options: ChainOptions;
   readonly #commits: Votes = new Map();
   readonly #precommits: Votes = new Map();
@@ -328,7 +330,10 @@ export class Chain {
     const lag = staleMs > 0 ? maxLag : random.int(maxLag + 1);
     return {
       head: this.#hungAt ?? this.head - lag,
-      signed: (height) => !this.blindToSignatures && this.#commits.get(height)?.has(key) === true,
+      signed: (height) =>
+        !this.blindToSignatures &&
+        !this.isVoteLate(height) &&
+        this.#commits.get(height)?.has(key) === true,
     };
   }
 

@@ -84,7 +84,7 @@ const closed = z.strictObject({ source: characters(100), note: characters(25_000
 /** Accepts only what Telegram's parser does: its own tags, and no unescaped markup characters. */
 const html = z
   .string()
-  .regex(/^(?:[^&<>]|&(?:amp|lt|gt|quot);|<b>|<\/b>|<a href="[^"<>]+">|<\/a>)+$/u)
+  .regex(/^(?:[^&<>]|&(?:amp|lt|gt|quot);|<\/?(?:b|code|pre)>|<a href="[^"<>]+">|<\/a>)+$/u)
   .refine(
     (text) => text.replaceAll(/<[^>]+>/g, '').replaceAll(/&\w+;/g, '&').length <= 4_096,
     'message is too long',

@@ -72,7 +72,7 @@ export class AgedWorld extends StoredWorld {
     await records.batches.setApprovalId(list, request);
     await records.batches.end(list, { state: 'cancelled', atMs: 1, by: robin });
     await records.incidents.setRequestId(incident, { from: undefined, to: request });
-    await records.incidents.markReported(incident, { reason: 'Denied', execution });
+    this.table.put(`incident#${incident}#reported#Denied`, { execution });
     await slackThreads.claim(execution, 'started');
     for (const attempt of [0, 1]) {
       await records.writeFenceIntent(v, t(term), { nonce: request }, undefined, attempt);

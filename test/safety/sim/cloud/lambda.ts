@@ -22,6 +22,7 @@ import { TableCheck } from '../../../../adapters/aws/stores/table.ts';
 import { DecisionSender, TaskCanceller } from '../../../../adapters/aws/workflow/task-tokens.ts';
 import { Workflow } from '../../../../adapters/aws/workflow/workflow.ts';
 import { answer } from '../../../../functions/operators/answer.ts';
+import { announce } from '../../../../functions/operators/announce.ts';
 import { assess } from '../../../../functions/failover/assess.ts';
 import * as contract from '../../../../functions/contract.ts';
 import * as tasks from '../../../../functions/failover/contract.ts';
@@ -104,6 +105,7 @@ const handlers: Readonly<Record<string, HandlerEntry>> = Object.fromEntries(
     defineHandler('Conclude', tasks.conclude, conclude),
     defineHandler('Watch', contract.watch, watch),
     defineHandler('Answer', contract.answer, answer),
+    defineHandler('Announce', contract.announce, announce),
     defineHandler('Survey', contract.survey, survey),
     defineHandler('Drill', contract.drill, drill),
     defineHandler('FenceTest', contract.fenceTest, fenceTest),
@@ -133,6 +135,7 @@ export interface LambdaOptions {
 }
 
 const timeoutsMs: Readonly<Record<string, number>> = {
+  Announce: 45_000,
   Answer: 15_000,
   Watch: 120_000,
   Rejoin: 100_000,
@@ -158,6 +161,8 @@ export class Lambda {
   readonly metrics = new Map<string, number>();
   /** Every value, for checks/alarms.ts. */
   readonly samples: { atMs: number; by: string; name: PlainMetric; value: number }[] = [];
+  /** What the Slack app has posted. Null for a stack without it. */
+  slackPosts: { atMs: number; text: string }[] | null = null;
   readonly settings = { dryRun: false, approvalRequired: false };
   readonly #options: LambdaOptions;
   /** One function for each running invocation, which ends it. */
@@ -224,7 +229,12 @@ export class Lambda {
       decisionSender: new DecisionSender(clients.sfn),
       notify: new Notify({ client: clients.sns, topic, pace: new TopicPace(table, proc.clock) }),
       slack: {
-        post: async () => null,
+        post: async (message) => {
+          const { slackPosts: posts } = this;
+          if (!posts || wire.outages.draw('slack', name)) return null;
+          posts.push({ atMs: this.#options.scheduler.nowMs, text: JSON.stringify(message) });
+          return { channel: 'C0BATON', ts: `1700000000.${String(posts.length).padStart(6, '0')}` };
+        },
         update: async () => false,
         reply: async () => false,
         open: async () => false,
@@ -265,7 +275,7 @@ export class Lambda {
   }
 
   #invoke(name: string, payload: unknown, planned: string | undefined): Promise<TaskReply> {
-    const outage = this.#options.wire.outages.draw('lambda');
+    const outage = this.#options.wire.outages.draw('lambda', name);
     const fault = outage === undefined ? planned : outageFaults[outage];
     const failed = (error: string): TaskReply => ({
       ok: false,

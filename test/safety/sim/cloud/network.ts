@@ -79,7 +79,7 @@ export class Wire {
       this.#timing?.getHopMs(request.service) ?? this.#random.between(1, 25);
     const site = `${caller.actor} ${request.site}`;
     const drawn = this.#faults.draw(site, request.kind)[0];
-    const fault = this.outages.draw(request.service) ?? drawn;
+    const fault = this.outages.draw(request.service, caller.actor) ?? drawn;
     const { out, back } = caller.line(request.service);
     return new Promise((resolve, reject) => {
       let open = true;

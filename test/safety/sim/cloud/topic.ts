@@ -9,14 +9,17 @@ export interface Published extends TopicMessage {
   readonly atMs: number;
 }
 
-type TopicHost = Pick<World, 'scheduler' | 'faults' | 'table' | 'log' | 'checkOutput' | 'checker'>;
+type TopicHost = Pick<World, 'scheduler' | 'faults' | 'wire' | 'log' | 'checkOutput' | 'checker'>;
 
 /** Above this rate, SNS suspends an email subscription until somebody confirms it again. */
 const maxPerSecond = 10;
+const maxSendingMs = 30_000;
+const foldMs = 120_000;
 
 /** SNS: what operators are notified of. */
 export class SimTopic {
   readonly published: Published[] = [];
+  readonly subscribers: ((message: Published) => void)[] = [];
   readonly #world: TopicHost;
   #isSuspended = false;
 
@@ -33,7 +36,9 @@ export class SimTopic {
     const attributes = Object.fromEntries(
       Object.entries(typed).map(([name, { StringValue }]) => [name, StringValue]),
     );
-    this.published.push({ atMs: this.#world.scheduler.nowMs, subject, message, attributes });
+    const published = { atMs: this.#world.scheduler.nowMs, subject, message, attributes };
+    this.published.push(published);
+    for (const deliver of this.subscribers) deliver(published);
     this.#world.log(`People are told: ${subject}.`);
     this.#checkRate();
     return { MessageId: '1' };
@@ -58,21 +63,21 @@ export class SimTopic {
   }
 
   /**
-   * An execution that fails after TakeTerm must alert an operator, unless a fault was injected into
-   * that alert.
+   * An execution that fails after TakeTerm must alert an operator at once. After a fault of that
+   * alert, Survey does: see ../paging/.
    */
   requireAlert({ id, checker }: SimValidator, error: string): void {
-    const failed = this.#world.faults.struck.some((fault) => fault.startsWith('task CallPerson'));
-    // Of the failovers of a lost machine that end alike, only the first notifies.
-    const isIncident = [...this.#world.table.items.keys()].some((pk) =>
-      pk.endsWith(`#reported#${error}`),
-    );
-    if (
-      alertingEnds.has(error) &&
-      !failed &&
-      !isIncident &&
-      !this.published.some(({ subject }) => subject === `Baton: ${error} ${id}`)
-    ) {
+    const { faults, wire, scheduler } = this.#world;
+    const failed =
+      faults.struck.some((fault) => /^(task CallPerson|Conclude Publish)/.test(fault)) ||
+      wire.outages.hasFailedSince('sns', scheduler.nowMs - maxSendingMs);
+    // Of the failovers that end alike at the same time, only the first pages. Survey may have been faster.
+    const isAlike = ({ subject, message, atMs }: Published): boolean =>
+      subject === `Baton: ${error} ${id}` ||
+      message.includes(`Tried ${id}.`) ||
+      subject.startsWith(`Baton: ${error}, machine `) ||
+      (subject.startsWith(`Baton: ${error} `) && scheduler.nowMs - atMs < foldMs + maxSendingMs);
+    if (alertingEnds.has(error) && !failed && !this.published.some(isAlike)) {
       checker.violateLiveness(`it ended in ${error}, and nobody was called`);
     }
   }

@@ -5,6 +5,7 @@ import type { TaskCall } from '../../../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../../../local/asl/tokens.ts';
 import type { Faults } from '../faults/faults.ts';
 import { functionNames, topic, type Lambda } from './lambda.ts';
+import type { Wire } from './network.ts';
 
 /** The real state machine, and which of its final states must alert an operator. */
 
@@ -41,14 +42,20 @@ export const alertingEnds: ReadonlySet<string> = new Set(
 
 /** Runs one task of an execution, with the fault that is drawn for it. */
 export const runTask = async (
-  { faults, lambda }: { readonly faults: Faults; readonly lambda: Lambda },
+  {
+    faults,
+    lambda,
+    wire,
+  }: { readonly faults: Faults; readonly lambda: Lambda; readonly wire: Wire },
   call: TaskCall,
   publish: (input: Readonly<Record<string, unknown>>) => unknown,
 ): Promise<TaskReply> => {
   const fault = faults.draw(`task ${call.state}`, 'task')[0];
   const args = call.args as Record<string, unknown>;
   if (call.resource === 'arn:aws:states:::sns:publish') {
-    if (fault !== undefined && fault !== 'slow' && fault !== 'twice') {
+    const outage = wire.outages.draw('sns', 'workflow');
+    if (outage === 'lose') publish(args);
+    if (outage !== undefined || (fault !== undefined && fault !== 'slow' && fault !== 'twice')) {
       return { ok: false, error: 'SNS.InternalErrorException', cause: 'down' };
     }
     return { ok: true, result: publish(args) };

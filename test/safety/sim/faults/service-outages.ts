@@ -4,7 +4,17 @@ import type { Scheduler } from '../scheduler.ts';
 /** Outages of a whole service, for all of its callers. faults.ts fails single calls instead. */
 
 export type ServiceName =
-  'dynamo' | 'kms' | 'sts' | 'ssm' | 'ec2' | 'sfn' | 'sns' | 'iam' | 'lambda' | `vantage ${string}`;
+  | 'dynamo'
+  | 'kms'
+  | 'sts'
+  | 'ssm'
+  | 'ec2'
+  | 'sfn'
+  | 'sns'
+  | 'iam'
+  | 'lambda'
+  | 'slack'
+  | `vantage ${string}`;
 
 /**
  * - `down`: no request arrives, so each caller waits for its timeout.
@@ -29,6 +39,9 @@ export class ServiceOutages {
   readonly #scheduler: Scheduler;
   readonly #random: Prng;
   #outages: Outage[] = [];
+  readonly #endsMs = new Map<ServiceName, number>();
+  /** Hears of each request before it is sent, so that an outage can begin with it. */
+  beforeRequest: ((service: ServiceName, actor: string) => void) | undefined;
 
   constructor(scheduler: Scheduler, random: Prng) {
     this.#scheduler = scheduler;
@@ -39,6 +52,7 @@ export class ServiceOutages {
   begin(service: ServiceName, lengthMs: number, kind: OutageKind): () => void {
     const outage = { service, kind, untilMs: this.#scheduler.nowMs + lengthMs };
     this.#outages.push(outage);
+    this.#endsMs.set(service, Math.max(this.#endsMs.get(service) ?? 0, outage.untilMs));
     return () => {
       this.#outages = this.#outages.filter((other) => other !== outage);
     };
@@ -47,6 +61,11 @@ export class ServiceOutages {
   /** From now on, they fail every request. */
   completeBrownouts(): void {
     for (const outage of this.#outages) if (outage.kind === 'brownout') outage.kind = 'errors';
+  }
+
+  /** Whether the service has had an outage since then. */
+  hasFailedSince(service: ServiceName, sinceMs: number): boolean {
+    return (this.#endsMs.get(service) ?? -Infinity) >= sinceMs;
   }
 
   endAll(): void {
@@ -61,7 +80,8 @@ export class ServiceOutages {
   }
 
   /** What happens to a request that is sent now. */
-  draw(service: ServiceName): OutageFault | undefined {
+  draw(service: ServiceName, actor = ''): OutageFault | undefined {
+    this.beforeRequest?.(service, actor);
     const kind = this.getKind(service);
     if (kind === 'down') return 'drop';
     if (kind === 'errors') return 'refuse';

@@ -101,7 +101,7 @@ export class Stack {
     this.topic = new SimTopic({
       scheduler,
       faults,
-      table: this.table,
+      wire,
       log: logWithName,
       checkOutput: () => undefined,
     });
@@ -129,7 +129,7 @@ export class Stack {
       random,
       clock: new Proc(scheduler, 'states', { rate: 1, aheadMs: 0 }).clock,
       invoke: (_execution, call) =>
-        runTask({ faults, lambda }, call, (input) => this.topic.publish(input)),
+        runTask({ faults, lambda, wire }, call, (input) => this.topic.publish(input)),
       onEnd: (execution) => {
         logWithName(`Execution ${execution.name} ends: ${execution.error || execution.status}.`);
       },

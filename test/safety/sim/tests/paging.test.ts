@@ -4,13 +4,9 @@ import { submitDecision } from '../../../../cli/operations/move/decision.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { formatDowntime } from '../../../../core/view/downtime.ts';
-import { relay as contract } from '../../../../functions/contract.ts';
-import { relay } from '../../../../functions/operators/relay.ts';
-import { Receivers } from '../../../support/alerts/relay.ts';
-import { makeSnsEvent, makeSnsMessage } from '../../../support/aws/sns.ts';
 import { alex, amber, birch } from '../../../support/core.ts';
-import { FakeWorld, never } from '../../../support/deps.ts';
 import { listAttempts } from '../on-call.ts';
+import { forward, startSurvey, type Forwarded } from '../paging/channels.ts';
 import { advance, startUnattended, type UnattendedOptions } from '../unattended.ts';
 import type { World } from '../world.ts';
 
@@ -26,38 +22,14 @@ const start = async (options: UnattendedOptions): Promise<World> => {
   await advance(world, 15_000);
   // Nor for one that ends before Watch has stored it twice.
   world.beforeState('TakeTerm', () => world.takeAway('sfn', 5_000));
-  const survey = (): void => {
-    void world.lambda.invoke('Survey', {}, undefined);
-    world.scheduler.after(60_000, 'schedule', survey);
-  };
-  survey();
+  startSurvey(world);
   return world;
 };
 
-/** @returns also the most alerts that a pager had open after any message. */
-const forward = async (world: World): Promise<{ receivers: Receivers; maxOpen: number }> => {
+const forwardAll = (world: World): Promise<Forwarded> => {
   world.scheduler.end();
   expect(world.violations).toEqual([]);
-  const receivers = new Receivers();
-  await receivers.start();
-  onTestFinished(() => receivers.close());
-  const stack = new FakeWorld();
-  receivers.limits.nowMs = () => stack.clock.epochMs();
-  const destinations = [...receivers.settings().destinations, ...receivers.chats()].map(
-    (destination) => ({ ...destination, minSeverity: 'error' as const }),
-  );
-  stack.relay = { hosts: receivers.hosts(), settings: { destinations } };
-  let maxOpen = 0;
-  for (const [index, { atMs, attributes, ...text }] of world.published.entries()) {
-    const message = makeSnsMessage(
-      { ...text, id: `m${index}` },
-      attributes as Record<string, string>,
-    );
-    const event = makeSnsEvent({ ...message, Timestamp: new Date(atMs).toISOString() });
-    await stack.clock.run(relay(contract.input.parse(event), stack.deps(), never, () => 100_000));
-    maxOpen = Math.max(maxOpen, receivers.pagerduty.size, receivers.opsgenie.size);
-  }
-  return { receivers, maxOpen };
+  return forward(world.published);
 };
 
 /** A rented server without a power switch. */
@@ -90,7 +62,7 @@ test.each<[string, UnattendedOptions, (world: World) => void, pages: number]>([
   const getEnd = () => listAttempts(world).find(({ end }) => end?.name === 'Done')?.end;
   for (let step = 0; step < 60 && !getEnd(); step += 1) await advance(world, 10_000);
   await advance(world, 60_000);
-  const { receivers, maxOpen } = await forward(world);
+  const { receivers, maxOpen } = await forwardAll(world);
 
   const { paged, pagerduty, opsgenie, changes, telegram, discord, slack, hooks } = receivers;
   expect([paged.pagerduty.length, paged.opsgenie.length]).toEqual([pages, pages]);
@@ -131,7 +103,7 @@ const denyAndRepair = async (): Promise<World> => {
 
 test('a denial pages nobody again, and the incident closes when the holder is repaired', async () => {
   const world = await denyAndRepair();
-  const { paged, pagerduty } = (await forward(world)).receivers;
+  const { paged, pagerduty } = (await forwardAll(world)).receivers;
   expect([paged.pagerduty.length, pagerduty.size]).toEqual([1, 0]);
   expect(world.notices).toMatchSnapshot();
 });
@@ -141,6 +113,6 @@ test('the same holds if Assess could not record its attempt', async () => {
     .spyOn(Journal.prototype, 'recordAttempt')
     .mockRejectedValueOnce(new Error('slow'));
   onTestFinished(() => write.mockRestore());
-  const { paged, pagerduty } = (await forward(await denyAndRepair())).receivers;
+  const { paged, pagerduty } = (await forwardAll(await denyAndRepair())).receivers;
   expect([paged.pagerduty.length, pagerduty.size]).toEqual([1, 0]);
 });
