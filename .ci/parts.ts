@@ -170,7 +170,7 @@ export const defaultParts: readonly CiPart[] = [
   {
     name: 'sim',
     description:
-      '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver; routine changes; 7 runs with old files; the life cycle of each set-up',
+      '300 simulator seeds, 150 operator runs and 13 on shared machines; 50 seeds of active-active, and its controls; 2 seeds of each driver; 20 of paging; routine changes; 7 runs with old files; the life cycle of each set-up',
     needs: [],
     inputs: [
       ...simInputs,
@@ -184,6 +184,7 @@ export const defaultParts: readonly CiPart[] = [
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
       sim('--machines'),
       sim('--driver all --seeds 2'),
+      sim('--paging --seeds 20'),
       sim('--old-files --driver cometbft --seeds 4'),
       sim('--old-files --driver ethereum-signer,ethereum-keymanager,near --seeds 1'),
       sim('--old-files --driver cometbft-active-active --seeds 3'),

@@ -12,6 +12,7 @@ import { leaseBugs } from './bugs/lease.ts';
 import { leavingBugs } from './bugs/leaving.ts';
 import { livenessBugs } from './bugs/liveness.ts';
 import { oldFileBugs } from './bugs/old-files.ts';
+import { pagingBugs } from './bugs/paging.ts';
 import { powerBugs } from './bugs/power.ts';
 import { watermarkBugs } from './bugs/watermark.ts';
 import { workflowBugs } from './bugs/workflow.ts';
@@ -33,6 +34,7 @@ const bugsByArea = {
   workflow: workflowBugs,
   liveness: livenessBugs,
   advice: adviceBugs,
+  paging: pagingBugs,
 };
 
 /** Each bug shows that the explorer or the simulator can detect a fault. */

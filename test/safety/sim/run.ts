@@ -41,6 +41,10 @@ import { swarmOptions } from './faults/swarm.ts';
  *
  *     npm run sim -- --obedient [--driver NAME] [--story ID] [--seed N] [--seeds N] [--from N]
  *
+ * An incident, and a fault of one service on its way to the operator on call:
+ *
+ *     npm run sim -- --paging [--scenario S] [--seed N] [--seeds N] [--from N]
+ *
  * Active-active runs:
  *
  *     npm run sim -- --gate [--seed N [--fault F]…] [--seeds N] [--from N] [--plant NAME]
@@ -71,6 +75,7 @@ const { values } = parseArgs({
     setup: { type: 'string' },
     'old-files': { type: 'boolean', default: false },
     obedient: { type: 'boolean', default: false },
+    paging: { type: 'boolean', default: false },
     story: { type: 'string' },
     gate: { type: 'boolean', default: false },
     operator: { type: 'boolean', default: false },
@@ -229,6 +234,16 @@ const runMany = async (): Promise<boolean> => {
   return hasPassed(all);
 };
 
+const selectSeeds = (seed: string | undefined) => {
+  const printLog = (lines: readonly string[]): void =>
+    printLines(values.verbose ? lines : lines.slice(-maxPrintedLines));
+  return {
+    from: Number(seed ?? values.from),
+    seeds: seed === undefined ? Number(values.seeds ?? defaultDriverSeeds) : 1,
+    printLog: seed === undefined ? undefined : printLog,
+  };
+};
+
 const runDriver = async (driver: string, seed: string | undefined): Promise<number> => {
   const { runDrivers } = await import('./drivers/run.ts');
   // The path is computed, so that CI does not count every command as an input of the other modes.
@@ -236,16 +251,7 @@ const runDriver = async (driver: string, seed: string | undefined): Promise<numb
   const run = values.obedient
     ? ((await import(`./drivers/${mode}/run.ts`)) as { runObedient: typeof runDrivers }).runObedient
     : runDrivers;
-  const printLog = (lines: readonly string[]): void =>
-    printLines(values.verbose ? lines : lines.slice(-maxPrintedLines));
-  return run({
-    ...values,
-    driver,
-    hasOldFiles: values['old-files'],
-    from: Number(seed ?? values.from),
-    seeds: seed === undefined ? Number(values.seeds ?? defaultDriverSeeds) : 1,
-    printLog: seed === undefined ? undefined : printLog,
-  });
+  return run({ ...values, driver, hasOldFiles: values['old-files'], ...selectSeeds(seed) });
 };
 
 const main = async (): Promise<void> => {
@@ -256,6 +262,11 @@ const main = async (): Promise<void> => {
       : undefined);
   if (values.driver !== undefined || values['old-files'] || values.obedient) {
     process.exitCode = await runDriver(values.driver ?? 'all', seed);
+    return;
+  }
+  if (values.paging) {
+    const { runPaging } = await import('./paging/run.ts');
+    process.exitCode = await runPaging({ scenario: values.scenario, ...selectSeeds(seed) });
     return;
   }
   if (values.gate) {
