@@ -78,7 +78,7 @@ const describeEnd = (
 };
 
 /** The state waits 15 s for this function. */
-const maxSendingMs = 11_000;
+const maxSendingMs = 10_000;
 
 /** Records how an execution ended, and reports who may sign and which command to run next. */
 export const conclude: Task<

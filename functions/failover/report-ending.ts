@@ -14,8 +14,9 @@ import { isStartedInTerm } from '../../core/failover/execution-names.ts';
 import { findMember, isAffected, type Incident } from '../../core/failover/fencing/incident.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ValidatorSnapshot } from '../../core/problems/snapshot.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { deferAlert, sendOrDefer, type DeferDeps } from '../alerts/deferred-alerts.ts';
-import { noteNews, readSent, retrySending } from '../alerts/send-alert.ts';
+import { noteNews, readSent, retrySending, sendUnclaimed } from '../alerts/send-alert.ts';
 import { sendUnlessFolded, type Delivery } from '../alerts/shared-cause.ts';
 import { readIncident } from '../queries/incident.ts';
 
@@ -23,9 +24,11 @@ import { readIncident } from '../queries/incident.ts';
 
 export interface SendSignals {
   readonly signal: AbortSignal;
-  /** Ends earlier, to leave time for deferring the message. */
+  /** Ends earlier, to leave time for a last try and for deferring the message. */
   readonly sendSignal: AbortSignal;
 }
+
+const lastTryMs = durationMs(2_000);
 
 export const reportMove = async (
   deps: DeferDeps,
@@ -112,6 +115,11 @@ export const reportFailure = async (
     return delivery !== 'failed';
   };
   await retrySending(deps, send, sendSignal);
+  // A slow table may have used up the time before anything was published.
+  if (delivery === 'failed' && sendSignal.aborted) {
+    const lastTry = AbortSignal.any([signal, deps.clock.timeout(lastTryMs)]);
+    if (await sendUnclaimed(deps, alert, lastTry)) delivery = 'sent';
+  }
   if (!lostMachine && outagePage === undefined) {
     return delivery === 'sent' || deferAlert(deps, alert, signal);
   }

@@ -51,6 +51,24 @@ test.each<[string, string, Fault, maxLateMs: number]>([
   expect(lateMs).toBeLessThan(maxLateMs);
 });
 
+test.each(Array.from({ length: 30 }, (_, index) => index + 1))(
+  'a table that hangs from call %i of Conclude does not use up the time for its page',
+  async (nth) => {
+    const world = (current = await startUnanswered({}));
+    for (const node of [amber, birch]) world.machine(node).killNode(1e9);
+    let calls = 0;
+    world.wire.outages.beforeRequest = (service, actor) => {
+      if (service !== 'dynamo' || actor !== 'Conclude' || (calls += 1) !== nth) return;
+      world.takeAway('dynamo', 12_000, 'down');
+    };
+    const hasEnded = () =>
+      [...world.states.executions.values()][0]?.entered.has('Refused') === true;
+    await advance(world, 2 * minuteMs, hasEnded);
+    const subjects = world.published.filter(isPage).map(({ subject }) => subject);
+    expect(subjects).toContain('Baton: Refused hub-1');
+  },
+);
+
 test('an outage that passes while SNS is down leaves no page open', async () => {
   const world = await start({});
   world.machine(amber).killNode(70_000);
