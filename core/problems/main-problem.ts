@@ -60,7 +60,7 @@ const chooseCommand = (
 };
 
 const describeAttempt = ({ execution, end }: Attempt): string =>
-  `Tried ${execution}: ${end?.what ?? 'It stopped before its end.'}`;
+  `Tried ${execution}: ${endWithPeriod(end?.what ?? 'It stopped before its end')}`;
 
 const describeStoppedMembers = (
   { validator, pause }: ValidatorSnapshot,
