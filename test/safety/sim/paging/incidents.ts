@@ -31,6 +31,14 @@ export const missBlocks = (world: World, share: number): void => {
 
 const loseHolder = (world: World): void => world.injectFault(amber, 'crash', 0);
 
+/** The operator tries again if their request is refused. */
+const switchOver = (world: World, afterMs: number): void => {
+  world.startByOperator('switchover', afterMs);
+  world.scheduler.after(afterMs + 30_000, 'person', () => {
+    if (world.states.executions.size === 0) switchOver(world, 0);
+  });
+};
+
 /** The commands that answer each validator's latest request. */
 const listAnswers = (purpose: string) => (world: World) =>
   [...world.approvals.records.values()]
@@ -90,7 +98,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
     fleet: { mode: 'auto' },
     begin: (world) => {
       world.machine(birch).killNode(1e9);
-      world.startByOperator('switchover', 5_000);
+      switchOver(world, 5_000);
     },
     ...either('baton doctor hub-1', 'baton status hub-1'),
     subject: /(Refused|Failed) hub-1/,
