@@ -68,7 +68,7 @@ export const estimateReportAge = (
 };
 
 /** A holder reports every five seconds. */
-const holderSilentMs = 15_000;
+export const holderSilentMs = 15_000;
 const standbySilentMs = maxReportIntervalMs + 5_000;
 /** Two and a half survey intervals. */
 const recentMs = 150_000;

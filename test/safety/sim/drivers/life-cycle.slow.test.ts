@@ -1,11 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { getChain } from '../../../../chains/registries/chains.ts';
+import { holderSilentMs } from '../../../../core/guard/report-age.ts';
 import {
   downtimeLabel,
   formatDowntime,
   getAttemptDowntimeMs,
 } from '../../../../core/view/downtime.ts';
 import { actions, runStep, strike } from '../../../support/life-cycle/actions.ts';
+import { getBudgetMs } from '../../../support/life-cycle/budgets.ts';
 import { checkOutcome, runControl } from '../../../support/life-cycle/check.ts';
 import { beginLife, listNewMessages, type Life } from '../../../support/life-cycle/life.ts';
 import { rows, type Arrangement, type RowName } from '../../../support/life-cycle/rows.ts';
@@ -203,6 +205,16 @@ describe('a planned restart of neard', () => {
   test('does not excuse a loss of power', () =>
     protect(models.near, 'standby', async (run) => {
       await beginRestart(run);
-      await take(run, ['lose power', 'return']);
+      const { life, deployment } = run;
+      const beforeMs = deployment.missedMs;
+      await actions['lose power'](life);
+      await checkOutcome(life);
+      // The excuse lasts until the guard counts as silent.
+      const { pace } = life.environment.meter;
+      const budgetMs = holderSilentMs + getBudgetMs('lose power', 'standby', pace);
+      expect(deployment.missedMs - beforeMs).toBeLessThanOrEqual(budgetMs);
+      expect([life.holder, deployment.world.violations]).toEqual(['birch', []]);
+      await actions.return(life);
+      await checkOutcome(life);
     }));
 });
