@@ -1,3 +1,6 @@
+import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import { getServerId, isProviderPower } from '../../../../core/config/power.ts';
+import { orderTimesMs } from '../../../../core/failover/fencing/power-order.ts';
 import {
   makeProviderPower,
   providerKinds,
@@ -12,6 +15,7 @@ import { robin } from '../operators.ts';
 import type { Prng } from '../prng.ts';
 import { rentServers } from '../rented.ts';
 import { timing } from '../setup.ts';
+import type { World } from '../world.ts';
 import { checkOrders, timelyMs } from './order-checker.ts';
 import type { MachineScenario, Stage } from './stage.ts';
 
@@ -69,6 +73,18 @@ const rentSlowServers = ({ world, random, isCalm }: Stage, kind: ProviderKind): 
   return servers;
 };
 
+/**
+ * Baton gives an order up after its provider's time. If the power goes later still, before a failover
+ * has ordered it again, the server is one that is already off, and needs an attestation.
+ */
+const wasCutUnseen = (world: World, server: RentedServer, holder: string): boolean => {
+  const { power } = world.config.nodes.find(({ id }) => id === holder) ?? {};
+  if (!power || !isProviderPower(power)) return false;
+  const record = world.table.items.get(itemKeys.server(getServerId(power)));
+  const isLate = server.delaysMs.off > orderTimesMs[power.kind];
+  return isLate && !server.isOn && record !== undefined && record['order'] === undefined;
+};
+
 /** The liveness check would excuse a holder that is off, even if Baton's own order has done that. */
 const awaitOrders = async (stage: Stage, servers: readonly RentedServer[]): Promise<void> => {
   const { world } = stage;
@@ -82,6 +98,7 @@ const awaitOrders = async (stage: Stage, servers: readonly RentedServer[]): Prom
         if (!server || isRecovered(deployment)) return false;
         const exemption = findExemption(deployment);
         if (exemption === 'noHealthyNode') return !server.isOn && config.policy.powerOn === true;
+        if (exemption === 'noProof' && wasCutUnseen(world, server, lease.holder)) return false;
         return exemption === null || exemption === 'noProof';
       });
   world.endFaults();
