@@ -25,8 +25,8 @@ export interface Typed {
   readonly error?: Error;
 }
 
-/** Only ends a run that is stuck. */
-const limitMs = 60 * 60_000;
+/** Only ends a run that is stuck. A command may follow a move that waits an hour for a signature. */
+const limitMs = 90 * 60_000;
 const validatorsFile = 'validators.yaml';
 
 /** The other commands reach beyond the simulated world: this computer, npm or a real stack. */

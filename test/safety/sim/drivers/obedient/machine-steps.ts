@@ -200,4 +200,11 @@ export const repairs: readonly Repair[] = [
         deployment.findProblem()?.code === 'NobodySigns'),
     run: ({ name }, { network }) => network.setKeys?.(name),
   },
+  {
+    id: 'replace lost session keys',
+    pattern: /guard of (?<node>\w+) reports: SessionKeysMissing: .* If none has, /,
+    applies: (machine, { listed }) =>
+      machine.up && listed.every((other) => other === machine || other.destroyed),
+    run: ({ name }, { network }) => network.setKeys?.(name),
+  },
 ];
