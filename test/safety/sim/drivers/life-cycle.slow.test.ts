@@ -210,7 +210,7 @@ describe('a planned restart of neard', () => {
       await actions['lose power'](life);
       await checkOutcome(life);
       // The excuse lasts until the guard counts as silent.
-      const { pace } = life.environment.meter;
+      const { pace } = new SimEnvironment(deployment).meter;
       const budgetMs = holderSilentMs + getBudgetMs('lose power', 'standby', pace);
       expect(deployment.missedMs - beforeMs).toBeLessThanOrEqual(budgetMs);
       expect([life.holder, deployment.world.violations]).toEqual(['birch', []]);
