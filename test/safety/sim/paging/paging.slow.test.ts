@@ -81,7 +81,8 @@ test('an outage that passes while SNS is down leaves no page open', async () => 
 
 describe('a validator that keeps relapsing', () => {
   const approve = async (world: World): Promise<void> => {
-    const [request] = [...world.approvals.records.values()].slice(-1);
+    const requests = [...world.approvals.records.values()];
+    const request = requests.at(-1);
     const plan = request?.planHash.slice(0, 12) ?? '';
     const context = world.operators.createContext(alex);
     const answer = { answer: 'approve', purpose: 'approval', plan } as const;
