@@ -88,9 +88,9 @@ export const diagnoseKeyFiles = (
 ): [check: string, diagnosis: Diagnosis][] => {
   const { config, isPrepared } = subject;
   const results: [string, Diagnosis][] = [];
-  const moveAway = isPrepared
-    ? `Leave them until the key is sealed and its recovery copy opens. Then move them from ${name} to offline storage.`
-    : `Move them from ${name} to offline storage.`;
+  const moveAway = `Move them from ${name} to offline storage.`;
+  const moveWhen = (condition: string): string =>
+    `Leave them until ${condition}. Then move them from ${name} to offline storage.`;
   const add = (check: string, role: Role, text: string, next: string): void => {
     const paths = listPaths(found, role);
     const more =
@@ -107,10 +107,14 @@ export const diagnoseKeyFiles = (
     results.push(['hand-over', fail(`It is not the holder, but its validator ${cause}.`, next)]);
   }
   results.push(['key-inventory', describeInventory(subject, name, found)]);
-  add('key-copies', 'copy', 'Copies of the key, any of which could sign', moveAway);
-  add('key-files', 'possible', 'Key files that may hold this key or another', moveAway);
-  const moveKept = `Once the validator signs through Baton, move it from ${name} to offline storage.`;
-  add('key-files', 'kept', 'The hand-over kept the key', moveKept);
+  const onceSealed = moveWhen('the key is sealed and its recovery copy opens');
+  const onceSigning = moveWhen('the validator signs through Baton');
+  const forCopies = isPrepared ? onceSealed : moveAway;
+  // Until the hand-over, the validator or its remote signer may sign with such a file.
+  const forPossible = isPrepared ? onceSigning : moveAway;
+  add('key-copies', 'copy', 'Copies of the key, any of which could sign', forCopies);
+  add('key-files', 'possible', 'Key files that may hold this key or another', forPossible);
+  add('key-files', 'kept', 'Key files that the hand-over kept', onceSigning);
   if (listPaths(found, 'copy') === '' || !found.isComplete)
     results.push(['key-search', describeSearch(found, name)]);
   return results;

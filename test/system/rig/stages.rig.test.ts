@@ -249,7 +249,7 @@ test('Protect hands the key over within the blocks of one minute', async () => {
   expect(missed).toBeGreaterThan(0);
   expect(missed).toBeLessThanOrEqual(maxDownMs / (commitMs + 1_000));
   const secret = (JSON.parse(net.key) as { priv_key: { value: string } }).priv_key.value;
-  const [, kept] = /kept the key: (\S+)\./.exec(await runDoctorInDryRun()) ?? [];
+  const [, kept] = /hand-over kept: (\S+)\./.exec(await runDoctorInDryRun()) ?? [];
   await onMachine('amber', `shred -u ${kept}`);
   expect(await station.on('amber', `grep -rlF '${secret}' /var/lib /etc /root`)).toBe('');
 });
