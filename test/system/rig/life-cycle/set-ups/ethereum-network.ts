@@ -29,7 +29,10 @@ const countSilentKeys = async ({ url }: PrysmNet, epoch: number): Promise<number
   return indices.length - data.filter((key) => key.is_live).length;
 };
 
-/** The node knows an epoch's last votes only during the next one, so this counts as it goes. */
+/**
+ * The node knows an epoch's votes only during the next one, so this counts as it goes. It counts late
+ * in that epoch, because a vote of the last slot is not always in the very next block.
+ */
 const startMeter = (net: PrysmNet, mode: Mode): DutyMeter => {
   const epochMs = net.slotsPerEpoch * secondsPerSlot * 1_000;
   const dutyMs = epochMs / indices.length;
@@ -37,7 +40,7 @@ const startMeter = (net: PrysmNet, mode: Mode): DutyMeter => {
   let hasSigned = false;
   void (async () => {
     for (let epoch = 0; ; epoch += 1) {
-      await net.untilSlot((epoch + 1) * net.slotsPerEpoch + 1);
+      await net.untilSlot((epoch + 2) * net.slotsPerEpoch - 2);
       const silent = await countSilentKeys(net, epoch).catch(() => indices.length);
       if (hasSigned) missed += silent;
       hasSigned ||= silent === 0;
