@@ -47,7 +47,9 @@ export const runInShell = async (
     transcript += stripVTControlCharacters(text);
     onOutput?.(transcript);
     const lineAt = transcript.lastIndexOf('\n') + 1;
-    const typed = lineAt >= answeredAt ? answer?.(transcript.slice(lineAt)) : undefined;
+    // A prompt overwrites the notice that a slow command is working.
+    const shownAt = Math.max(lineAt, transcript.lastIndexOf('\r') + 1);
+    const typed = lineAt >= answeredAt ? answer?.(transcript.slice(shownAt)) : undefined;
     if (typed === undefined) return;
     answeredAt = transcript.length;
     child.stdin.write(`${typed}\n`);
