@@ -120,9 +120,7 @@ export const startLightning = async ({ installation, operator }: SetUpOptions): 
     isDaemon: true,
     writeFiles: () => {
       operator.write('validators.yaml', guide.block('Write the files', 'yaml'));
-      for (const name of nodePair) {
-        operator.write(`guards/${name}/ln-1.json`, guide.block('Write the files', 'json'));
-      }
+      operator.write('guards/ln-1.json', guide.file('guards/ln-1.json'));
     },
     installClient: async (machine) => {
       for (const url of [east, `https://${net.etcd}`, `https://${net.rpc}`]) machine.forward(url);
