@@ -85,3 +85,16 @@ test('every example of a whole validator with nodes says what it does without AW
   const silent = examples.filter(({ block }) => !/onControlPlaneLoss|custody: gate/.test(block));
   expect(silent.map(({ page }) => page)).toEqual([]);
 });
+
+// A complete file takes nothing from validators.yaml, and a guard with another policy is not ready.
+test("a guide's complete guard file repeats the policy of its validators.yaml", () => {
+  const examples = globSync('docs/guides/*.md', { cwd: root }).flatMap((page) => {
+    const text = readFileSync(join(root, page), 'utf8');
+    const [, policy] = /```yaml\n[^`]*onControlPlaneLoss: (\w+)/.exec(text) ?? [];
+    return [...text.matchAll(/```json\n(\{[^`]*"unit"[^`]*)/g)]
+      .map(([, block]) => ({ page, policy, file: JSON.parse(block) }))
+      .filter(({ file }) => 'validator' in file);
+  });
+  expect(examples).not.toEqual([]);
+  expect(examples.filter(({ policy, file }) => file.onControlPlaneLoss !== policy)).toEqual([]);
+});
