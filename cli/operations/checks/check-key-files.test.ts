@@ -55,7 +55,7 @@ test.each<[Partial<KeyFiles>, string]>([
 
 // The key of tmkms is such a file. Without it, the validator stops at that signer's next start.
 test('a file that may still be in use stays until the validator signs through Baton', () => {
-  const advise = (role, check) =>
+  const advise = (role: KeyFiles['files'][number]['role'], check: string) =>
     new Map(diagnose('amber', true, { files: [{ path: '/k.json', role }] })).get(check)?.next;
   expect(advise('possible', 'key-files')).toBe(advise('kept', 'key-files'));
   expect(advise('possible', 'key-files')).not.toBe(advise('copy', 'key-copies'));

@@ -92,9 +92,11 @@ test("a guide's complete guard file repeats the policy of its validators.yaml", 
     const text = readFileSync(join(root, page), 'utf8');
     const [, policy] = /```yaml\n[^`]*onControlPlaneLoss: (\w+)/.exec(text) ?? [];
     return [...text.matchAll(/```json\n(\{[^`]*"unit"[^`]*)/g)]
-      .map(([, block]) => ({ page, policy, file: JSON.parse(block) }))
+      .map(([, block = '']) => ({ page, policy, file: JSON.parse(block) as object }))
       .filter(({ file }) => 'validator' in file);
   });
   expect(examples).not.toEqual([]);
-  expect(examples.filter(({ policy, file }) => file.onControlPlaneLoss !== policy)).toEqual([]);
+  for (const { page, policy, file } of examples) {
+    expect(file, page).toHaveProperty('onControlPlaneLoss', policy);
+  }
 });
