@@ -51,7 +51,10 @@ export const requireAdviceWorks = async (
 ): Promise<boolean> => {
   const isOver = (): boolean => checker.isUnsafe || isRecovered(desk.inspect());
   if (isOver() || !hasUsableNode(desk.inspect())) return false;
-  for (const machine of desk.inspect().machines.values()) if (machine.up) startable.add(machine);
+  const { machines, ec2 } = desk.inspect();
+  for (const machine of machines.values()) {
+    if (machine.up || ec2.isStoppedOnRequest(machine)) startable.add(machine);
+  }
   const operator = desk.operators.newProcess();
   const work = async (): Promise<never> => {
     for (let poll = 0; ; poll += 1) {
