@@ -1156,7 +1156,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: RecordAlerts
@@ -1789,7 +1789,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: RecordAlerts
@@ -3169,7 +3169,7 @@ Resources:
                 Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - Sid: HandOver
                 Effect: Allow
@@ -3609,7 +3609,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: RecordAlerts
@@ -3821,7 +3821,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: DeferAlerts
@@ -4872,7 +4872,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: ReadVantageSecrets
@@ -5002,7 +5002,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: OwnLog
@@ -5258,7 +5258,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: SendTest, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: KeepFailedEvents
@@ -5483,7 +5483,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ topic#* ] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, nextMs ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, firstMs, nextMs ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: ReadSlack

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Notice } from '../../../core/approvals/notice.ts';
+import { durationMs } from '../../../core/safety/time.ts';
 import { FakeWorld } from '../../../test/support/deps.ts';
 import { MemoryTable } from '../../../test/support/memory-table.ts';
 import { itemKeys, type Table } from '../stores/items.ts';
@@ -50,6 +51,14 @@ test('a turn that lies far ahead holds up nothing', async () => {
   const table = new MemoryTable();
   table.put(itemKeys.topicLane('page'), { nextMs: Date.UTC(2100) });
   expect(await takeTurns(table.connect(), [page], 1)).toEqual([0]);
+});
+
+test('a process whose clock is behind waits no longer than the queue is long', async () => {
+  const table = new MemoryTable().connect();
+  const { clock: ahead } = new FakeWorld();
+  await ahead.run(ahead.sleep(durationMs(4_000)));
+  await new TopicPace(table, ahead).awaitTurn(page);
+  expect(await takeTurns(table, [page], 1)).toEqual([500]);
 });
 
 test('without the table, a process still spaces its own messages', async () => {

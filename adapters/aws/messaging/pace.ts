@@ -51,7 +51,10 @@ export class TopicPace {
     return turn;
   }
 
-  /** The lane's item holds the time of its next free turn. @returns the wait for this one's. */
+  /**
+   * The lane's item holds the times of its queue's first turn and of the next free one.
+   * @returns the wait for this message's turn.
+   */
   async #reserve(lane: Lane): Promise<number> {
     const pk = itemKeys.topicLane(lane);
     const intervalMs = intervalsMs[lane];
@@ -59,9 +62,9 @@ export class TopicPace {
     const options = { what: 'update', signal: this.#clock.timeout(tableTimeoutMs) };
     const names = { '#nextMs': 'nextMs' };
     const takeNow = {
-      UpdateExpression: 'SET #nextMs = :next',
+      UpdateExpression: 'SET #firstMs = :now, #nextMs = :next',
       ConditionExpression: 'attribute_not_exists(#nextMs) OR #nextMs <= :now OR #nextMs > :max',
-      ExpressionAttributeNames: names,
+      ExpressionAttributeNames: { ...names, '#firstMs': 'firstMs' },
       ExpressionAttributeValues: toItem({
         ':next': nowMs + intervalMs,
         ':now': nowMs,
@@ -78,9 +81,11 @@ export class TopicPace {
       UpdateExpression: 'ADD #nextMs :interval',
       ExpressionAttributeNames: names,
       ExpressionAttributeValues: toItem({ ':interval': intervalMs }),
-      ReturnValues: 'UPDATED_OLD' as const,
+      ReturnValues: 'ALL_OLD' as const,
     };
     const before = await updateItem(this.#table, pk, takeNext, options);
-    return Number(before?.['nextMs']?.N ?? 0) - this.#clock.epochMs();
+    const readMs = (name: string): number => Number(before?.[name]?.N ?? 0);
+    // The queue has begun, even if the clock that began it is ahead of this one.
+    return readMs('nextMs') - Math.max(this.#clock.epochMs(), readMs('firstMs'));
   }
 }

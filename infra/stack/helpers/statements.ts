@@ -107,7 +107,7 @@ export const takeTopicTurn = allowItems(
   'TakeTurn',
   'dynamodb:UpdateItem',
   ['topic#*'],
-  ['pk', 'nextMs'],
+  ['pk', 'firstMs', 'nextMs'],
 );
 /** A role with this statement must also be listed in TopicPolicy. */
 export const publishToTopic = allow('TellPeople', 'sns:Publish', ref('Topic'));
