@@ -40,6 +40,7 @@ describe('a holder whose new guard cannot prove the end of the previous one', ()
   });
   const reports = waiting(null);
   const fenced = fencing({ phase: 'FENCED', candidate: amber, evidence: proof() });
+  const powerOnly = (powerOn: boolean) => oneNode({ evidence: ['powered-off'], powerOn });
 
   test.each<[string, Partial<AssessInput>, string]>([
     ['a single node', {}, 'the holder, after a fence'],
@@ -53,6 +54,13 @@ describe('a holder whose new guard cannot prove the end of the previous one', ()
     ['a proof that it has not read yet', { lease: fenced, silent: [amber] }, 'CandidateNotReady'],
     ['a wait that ends by itself', { reports: waiting(durationMs(9_000)) }, 'NoCandidate'],
     ['no fence command', { config: oneNode({ evidence: ['relinquished'] }) }, 'NoCandidate'],
+    ['a power switch', { config: powerOnly(true) }, 'the holder, after a fence'],
+    ['a power switch that may not start it', { config: powerOnly(false) }, 'NoCandidate'],
+    [
+      'no power switch',
+      { config: { ...powerOnly(true), nodes: [{ ...base.nodes[0], power: false }] } },
+      'NoCandidate',
+    ],
     ['a validator that signs', { verdict: 'healthy' }, 'Recovered'],
   ])('with %s', (_, overrides, expected) => {
     expect(summarize({ reports, ...overrides })).toBe(expected);

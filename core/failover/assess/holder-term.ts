@@ -1,19 +1,28 @@
 import { getTakeoverWait } from '../../guard/takeover-wait.ts';
+import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { acceptsEvidence } from '../../safety/proofs.ts';
+import { getLossProof } from '../readiness/machine-loss.ts';
 import type { AssessInput } from './assess-input.ts';
 
 /** Two reasons to give the holder a new term, although its guard has not relinquished this one. */
 
+/** Whether Baton can fence the node without its guard, and start it again afterwards. */
+const canFenceAndRestart = (input: AssessInput, node: NodeId): boolean => {
+  const { policy } = input.config;
+  if (acceptsEvidence(policy, 'stopped')) return true;
+  return policy.powerOn === true && getLossProof(input, node) === 'powered-off';
+};
+
 /**
  * The holder's machine is back, but its new guard cannot prove that the previous one has ended. It
- * stays closed until the lease has a proof against its node, which the fence command can give.
+ * stays closed until the lease has a proof against its node.
  */
-export const needsOwnFence = ({ config, reports, frozen }: AssessInput, lease: Lease): boolean =>
-  getTakeoverWait(reports[lease.holder])?.remainingMs === null &&
+export const needsOwnFence = (input: AssessInput, lease: Lease): boolean =>
+  getTakeoverWait(input.reports[lease.holder])?.remainingMs === null &&
   lease.phase !== 'FENCED' &&
-  frozen === null &&
-  acceptsEvidence(config.policy, 'stopped');
+  input.frozen === null &&
+  canFenceAndRestart(input, lease.holder);
 
 /** `--in-place` requests one. So does any move of a single node that is changing to policy `hold`. */
 export const isTermRequested = (

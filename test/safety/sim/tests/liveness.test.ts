@@ -84,6 +84,8 @@ test.each([
   ['the advice covers a machine that dies while its guard waits to take over', 270_104_703],
   ['the advice restarts a quarantined guard that a copy has displaced', 270_105_901],
   ['the same, if its last report names that copy', 270_105_790],
+  ['a power cycle recovers a holder that cannot rule out a copy of itself', 270_105_198],
+  ['a page gets its turn although the table is slow and the clocks differ', 270_105_460],
 ])('%s', async (_, seed) => {
   const options = swarmOptions(seed);
   // The case needs syncs that take no time. With the drawn ones, the seed has another schedule.
