@@ -32,6 +32,10 @@ describe('machines with 12 validators', () => {
     },
   );
 
+  it('the advice starts a standby that Baton has powered off, and that ends the outage', async () => {
+    expect((await runMachines({ seed: 270_108_055 })).violations).toEqual([]);
+  });
+
   it('replays a seed exactly', async () => {
     const options = { seed: 3, validators: 2 };
     expect((await runMachines(options)).hash).toBe((await runMachines(options)).hash);
