@@ -118,8 +118,19 @@ export class ValidatorMachine extends RigNode {
     const { exitCode, stdout } = await this.run(command, env, limitMs);
     const transcript = `${this.name}$ install.sh ${flags}\n${stdout}exit ${exitCode}`;
     this.#log(transcript);
-    if (exitCode !== expectedCode) throw new Error(`${transcript}, expected ${expectedCode}`);
-    return stdout;
+    if (exitCode === expectedCode) return stdout;
+    if (stdout.includes('it keeps restarting') && (await this.#isCrashLooping())) {
+      // The client was killed before it could show that it uses its guard. The advice must work.
+      await this.must('systemctl stop crasher');
+      const output = await this.runInstaller(flags, expectedCode, env);
+      await this.setClientState('crash-looping');
+      return output;
+    }
+    throw new Error(`${transcript}, expected ${expectedCode}`);
+  }
+
+  async #isCrashLooping(): Promise<boolean> {
+    return (await this.run('systemctl is-active crasher', {}, limitMs)).exitCode === 0;
   }
 
   async installGuard(): Promise<void> {
