@@ -39,3 +39,16 @@ test.each([
     diagnosis: { state },
   });
 });
+
+test.each(['cometbft', 'solana', 'near', 'polkadot', 'lightning', 'systemd'])(
+  'the advice for %s leads to the steps for a halt only if they work on that chain',
+  async (kind) => {
+    const config = makeConfig();
+    const { diagnosis } = await checkChain(
+      { chains, clock },
+      { ...config, chain: { ...config.chain, kind }, vantages: [] },
+    );
+    expect(diagnosis.state).toBe('unchecked');
+    expect(JSON.stringify(diagnosis).includes('cosmos.md')).toBe(kind === 'cometbft');
+  },
+);

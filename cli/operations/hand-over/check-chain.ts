@@ -19,14 +19,14 @@ export interface ChainCheck {
   readonly wouldHalt: boolean;
 }
 
-const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): Diagnosis => {
+const describeShare = ({ id, chain, policy }: ValidatorConfig, share: number | null): Diagnosis => {
   if (share === null) {
     const message = 'Not checked: whether the chain would halt without this validator.';
-    return diagnose(
-      'unchecked',
-      message,
-      'If it would, read docs/guides/cosmos.md#a-validator-that-the-chain-needs first.',
-    );
+    const advice =
+      chain.kind === 'cometbft'
+        ? 'If it would, read docs/guides/cosmos.md#a-validator-that-the-chain-needs first.'
+        : 'If it would, do not hand it over. Only on CometBFT can Baton lower a watermark to end such a halt.';
+    return diagnose('unchecked', message, advice);
   }
   const power = `It has ${formatShare(share)} of the voting power`;
   if (share < haltingShare)
