@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { makeSnapshot, nowMs, type SnapshotOverrides } from '../../test/support/console.ts';
 import {
   amber,
@@ -6,6 +6,7 @@ import {
   fencing,
   makeConfig,
   makeReport,
+  proof,
   robin,
   t,
 } from '../../test/support/core.ts';
@@ -98,4 +99,32 @@ test.each<[string, SnapshotOverrides]>([
   ['a retirement', { lease: fencing({ claim: endClaim }), claimRunning: false }],
 ])('%s does not', (_, change) => {
   expect(listPaging(viewPaused(change))).toEqual([]);
+});
+
+describe('a single node whose power Baton has cut', () => {
+  const view = (powerOn: boolean, agoMs: number, change: SnapshotOverrides = {}) => {
+    const config = makeConfig();
+    const evidence = proof({ kind: 'powered-off', atMs: nowMs - agoMs });
+    const snapshot = makeSnapshot({
+      config: { ...config, nodes: config.nodes.slice(0, 1), policy: { ...config.policy, powerOn } },
+      lease: fencing({ phase: 'FENCED', candidate: amber, evidence }),
+      claimRunning: false,
+      verdict: 'failing',
+      silent: [amber],
+      ...change,
+    });
+    return buildValidatorStatus(snapshot);
+  };
+  const pause = { by: robin, reason: 'upkeep', atMs: nowMs };
+
+  test.each([
+    ['is expected back at first', view(true, 5_000), true],
+    ['needs an operator if it stays silent', view(true, 300_000), false],
+    ['needs an operator without powerOn', view(false, 5_000), false],
+    ['needs an operator during a pause', view(true, 5_000, { pause }), false],
+  ])('%s, and pages', (_, status, isExpectedBack) => {
+    expect(listPaging(status)).toEqual(['KeptDown']);
+    expect(status.remarks[0]?.outlook !== undefined).toBe(isExpectedBack);
+    expect(status.remarks[0]?.command).toContain(restart);
+  });
 });

@@ -1,8 +1,10 @@
 import { parseCommand, parseEndCode, reportsLostKey } from '../compat/legacy-text.ts';
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
 import { isFailure } from '../failover/endings.ts';
+import { allowsPowerOnAfterFence } from '../failover/fencing/power-on.ts';
 import { endWithPeriod } from '../format.ts';
 import { isMidMove } from '../safety/resumption.ts';
+import { formatUtc } from '../safety/time.ts';
 import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import { joinSentences, withRepair, type Advice, type Remedy } from '../advice.ts';
@@ -93,6 +95,30 @@ const adviseLowering = (snapshot: ValidatorSnapshot, { nodes }: Evaluation): Rem
   return command === undefined ? undefined : afterResume(snapshot, toRemedy(command));
 };
 
+/** A machine that is not back this long after its power cut needs an operator. */
+const powerCycleMs = 300_000;
+
+/** Null unless Baton has just cut the power of a holder that it may start again. */
+const describePowerCycle = (
+  { config, lease, pause, frozen, restored, atMs }: ValidatorSnapshot,
+  { nodes }: Evaluation,
+  { action }: Remedy,
+): Partial<Finding> | null => {
+  const holder = nodes.find((node) => node.holder);
+  if (!config || holder?.guard !== 'silent' || pause || frozen || restored) return null;
+  if (lease?.phase !== 'FENCED' || lease.evidence?.kind !== 'powered-off') return null;
+  const dueMs = lease.evidence.atMs + powerCycleMs;
+  if (atMs >= dueMs || !allowsPowerOnAfterFence(config, holder.id)) return null;
+  return {
+    title: 'is down, and Baton is restarting its machine',
+    outlook: `Baton has cut the power of ${holder.name}, and tries to power it on again.`,
+    action: joinSentences(
+      `Do the following only if the guard of ${holder.name} is still silent at ${formatUtc(dueMs)}.`,
+      action,
+    ),
+  };
+};
+
 export const describeLockout = (
   snapshot: ValidatorSnapshot,
   evaluation: Evaluation,
@@ -104,6 +130,7 @@ export const describeLockout = (
     title: 'is down, and stays down until you act',
     ...lockout,
     happened: joinSentences(last && describeAttempt(last), lockout.happened),
+    ...describePowerCycle(snapshot, evaluation, lockout),
     ...(adviseLowering(snapshot, evaluation) ?? adviseUnfenceable(snapshot)),
   };
 };

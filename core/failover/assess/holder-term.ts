@@ -2,6 +2,7 @@ import { getTakeoverWait } from '../../guard/takeover-wait.ts';
 import type { NodeId } from '../../safety/ids.ts';
 import type { Lease } from '../../safety/lease.ts';
 import { acceptsEvidence } from '../../safety/proofs.ts';
+import { allowsPowerOnAfterFence } from '../fencing/power-on.ts';
 import { getLossProof } from '../readiness/machine-loss.ts';
 import type { AssessInput } from './assess-input.ts';
 
@@ -9,9 +10,9 @@ import type { AssessInput } from './assess-input.ts';
 
 /** Whether Baton can fence the node without its guard, and start it again afterwards. */
 const canFenceAndRestart = (input: AssessInput, node: NodeId): boolean => {
-  const { policy } = input.config;
-  if (acceptsEvidence(policy, 'stopped')) return true;
-  return policy.powerOn === true && getLossProof(input, node) === 'powered-off';
+  const { config } = input;
+  if (acceptsEvidence(config.policy, 'stopped')) return true;
+  return allowsPowerOnAfterFence(config, node) && getLossProof(input, node) === 'powered-off';
 };
 
 /**

@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import type { PowerConfig } from '../../config/power.ts';
+import type { ValidatorConfig } from '../../config/config.ts';
+import { findNodePower, type PowerConfig } from '../../config/power.ts';
 import { term, type NodeId } from '../../safety/ids.ts';
 import { isEnded, type Lease } from '../../safety/lease.ts';
 import type { NodeReport } from '../../safety/report.ts';
@@ -39,6 +40,11 @@ export const allowsPowerOn = (
   cause: PowerCut['cause'],
   kind: PowerConfig['kind'],
 ): boolean => cause === 'test' || (powerOn ?? (cause === 'late-order' && kind !== 'webhook'));
+
+export const allowsPowerOnAfterFence = (config: ValidatorConfig, node: NodeId): boolean => {
+  const power = findNodePower(config, node);
+  return power !== null && allowsPowerOn(config.policy.powerOn, undefined, power.kind);
+};
 
 /** With a pause that doubles from a minute, these take about two hours. */
 export const maxPowerOnTries = 8;

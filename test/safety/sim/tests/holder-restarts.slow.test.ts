@@ -80,21 +80,24 @@ describe('after a crash that nothing proves', () => {
     expect(listAttempts(world)[0]).toMatchObject({ end: { name: 'Done' } });
     expect(world.checker.violations).toEqual([]);
   });
-  test.each([
-    ['cycles the power of a single node', true, true],
-    ['leaves a single node running that it may not power on again', false, false],
-  ])('without the fence command, Baton %s', async (_, powerOn, signsAgain) => {
+  const crashWithoutFenceCommand = async (powerOn: boolean) => {
     const configure = (config: ValidatorConfig): ValidatorConfig => ({
       ...config,
       nodes: config.nodes.slice(0, 1),
       policy: { ...config.policy, evidence: ['relinquished', 'powered-off'], powerOn },
     });
-    const { world, isSigning } = await runUnattended(
-      { mode: 'auto', configure, begin: crashUnidentified },
-      400_000,
-    );
-    expect(isSigning).toBe(signsAgain);
-    expect(world.machine(amber).power).toBe('running');
-    expect(world.checker.violations).toEqual([]);
+    const run = await runUnattended({ mode: 'auto', configure, begin: crashUnidentified }, 400_000);
+    expect(run.world.machine(amber).power).toBe('running');
+    expect(run.world.checker.violations).toEqual([]);
+    return run;
+  };
+  test('without the fence command, Baton cycles the power of a single node, and says so', async () => {
+    const { world, isSigning } = await crashWithoutFenceCommand(true);
+    expect(isSigning).toBe(true);
+    expect(world.published[0]?.message).toMatch(/^What Baton will do: .*power it on/m);
+  });
+  test('Baton leaves a single node running that it may not power on again', async () => {
+    const { isSigning } = await crashWithoutFenceCommand(false);
+    expect(isSigning).toBe(false);
   });
 });
