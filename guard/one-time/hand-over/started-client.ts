@@ -17,6 +17,7 @@ const maxWaitMs = { linked: 180_000, bound: 10_000 };
 /** A start script needs a moment to reach the client. */
 const settlePolls = 4;
 const maxRestarts = 3;
+export const crashLoopCause = 'it keeps restarting';
 
 /** `guarded` is final. An obstacle must be seen twice, because a client that starts keeps changing. */
 type Sight = 'guarded' | 'running' | 'down' | Obstacle;
@@ -83,7 +84,7 @@ export const checkStartedClient = async (machine: NodeMachine): Promise<boolean>
     }
     wasUndone = isUndone;
     if ((await countRestarts()) - earlierRestarts >= maxRestarts) {
-      throw fail(machine, { cause: 'it keeps restarting', fix: `See: journalctl -u ${unit}.` });
+      throw fail(machine, { cause: crashLoopCause, fix: `See: journalctl -u ${unit}.` });
     }
     await clock.sleep(pollMs);
   }

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock as clock, randomHex } from '../../../../adapters/os/clock.ts';
+import { crashLoopCause } from '../../../../guard/one-time/hand-over/started-client.ts';
 import { RigNode, type RigNodeOptions } from '../node.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { snapshotFiles, type Snapshot } from './disk.ts';
@@ -119,7 +120,7 @@ export class ValidatorMachine extends RigNode {
     const transcript = `${this.name}$ install.sh ${flags}\n${stdout}exit ${exitCode}`;
     this.#log(transcript);
     if (exitCode === expectedCode) return stdout;
-    if (stdout.includes('it keeps restarting') && (await this.#isCrashLooping())) {
+    if (stdout.includes(crashLoopCause) && (await this.#isCrashLooping())) {
       // The client was killed before it could show that it uses its guard. The advice must work.
       await this.must('systemctl stop crasher');
       const output = await this.runInstaller(flags, expectedCode, env);
