@@ -106,6 +106,11 @@ export class Guide {
     return this.#use(found);
   }
 
+  /** Every block in that language, under any heading. */
+  blocksIn(language: string): string[] {
+    return this.#blocks.filter((one) => one.language === language).map((one) => this.#use(one));
+  }
+
   /** Every block between this heading and the next of any level. @throws Error if there is none. */
   blocks(heading: string): Pick<Block, 'language' | 'body'>[] {
     const blocks = this.#blocks.filter((block) => block.heading === heading);

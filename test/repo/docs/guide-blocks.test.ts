@@ -73,8 +73,9 @@ test('the simulator runs Lightning with the settings of its guide', () => {
 test('every example of a whole validator with nodes says what it does without AWS', () => {
   const pages = globSync(['README.md', 'validators.example.yaml', 'docs/**/*.md'], { cwd: root });
   const examples = pages.flatMap((page) => {
-    const text = readFileSync(join(root, page), 'utf8');
-    const blocks = page.endsWith('.md') ? (text.match(/```yaml\n[^`]*/g) ?? []) : [text];
+    const blocks = page.endsWith('.md')
+      ? Guide.read(page).blocksIn('yaml')
+      : [readFileSync(join(root, page), 'utf8')];
     return blocks
       .filter(
         (block) => /\bholder:/.test(block) && /\bnodes:/.test(block) && /\bchain:/.test(block),
@@ -89,10 +90,12 @@ test('every example of a whole validator with nodes says what it does without AW
 // A complete file takes nothing from validators.yaml, and a guard with another policy is not ready.
 test("a guide's complete guard file repeats the policy of its validators.yaml", () => {
   const examples = globSync('docs/guides/*.md', { cwd: root }).flatMap((page) => {
-    const text = readFileSync(join(root, page), 'utf8');
-    const [, policy] = /```yaml\n[^`]*onControlPlaneLoss: (\w+)/.exec(text) ?? [];
-    return [...text.matchAll(/```json\n(\{[^`]*"unit"[^`]*)/g)]
-      .map(([, block = '']) => ({ page, policy, file: JSON.parse(block) as object }))
+    const guide = Guide.read(page);
+    const [, policy] = /onControlPlaneLoss: (\w+)/.exec(guide.blocksIn('yaml').join('')) ?? [];
+    return guide
+      .blocksIn('json')
+      .filter((block) => block.includes('"unit"'))
+      .map((block) => ({ page, policy, file: JSON.parse(block) as object }))
       .filter(({ file }) => 'validator' in file);
   });
   expect(examples).not.toEqual([]);
