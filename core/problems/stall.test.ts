@@ -1,6 +1,14 @@
 import { expect, test } from 'vitest';
 import { makeSnapshot, type SnapshotOverrides } from '../../test/support/console.ts';
-import { amber, birch, makeReport, withOneNode, makeConfig } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  fencing,
+  makeReport,
+  withOneNode,
+  makeConfig,
+} from '../../test/support/core.ts';
+import { endClaim } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { buildValidatorStatus } from '../view/status.ts';
 import { startClient, startMachine } from './repair-words.ts';
@@ -63,4 +71,31 @@ test.each<[string, SnapshotOverrides, string[], string | null]>([
   for (const repair of repairs) expect(problem?.action).toContain(repair);
   const { title, happened, outlook, action } = problem ?? {};
   expect({ title, happened, outlook, action }).toMatchSnapshot();
+});
+
+const masked = { distress: 'ValidatorDown: a.service is masked, as after a fence.' };
+const rejoining = {
+  quarantined: [birch],
+  rejoins: { [birch]: { needsOperator: false, isStarted: true } },
+};
+
+// A client with keys of its own signs as soon as it runs.
+test.each<[string, SnapshotOverrides, string]>([
+  ["the holder's unit is masked", { ...reporting(masked), silent: [birch] }, 'amber'],
+  ["the standby's unit is masked", reporting({}, masked), 'birch'],
+  ['a masked standby rejoins', { ...reporting({}, masked), ...rejoining }, 'birch'],
+  [
+    'the lease has ended',
+    {
+      ...reporting({ ...crashed, signing: false }),
+      config: makeConfig(withOneNode),
+      lease: fencing({ phase: 'FENCED', claim: endClaim }),
+      claimRunning: false,
+    },
+    'amber',
+  ],
+])('nobody is told to start a client if %s', (_, change, name) => {
+  const { remarks } = buildValidatorStatus(makeSnapshot({ verdict: 'failing', ...change }));
+  expect(remarks[0]).toMatchObject({ code: 'Down' });
+  expect(remarks.map(({ action }) => action).join(' ')).not.toContain(startClient(name));
 });

@@ -3,7 +3,6 @@ import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts'
 import { isFailure } from '../failover/endings.ts';
 import { allowsPowerOnAfterFence } from '../failover/fencing/power-on.ts';
 import { endWithPeriod } from '../format.ts';
-import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
 import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
@@ -199,7 +198,8 @@ const adviseOnStall = (
       ? adviseOnRefusal(snapshot, couldMove)
       : adviseAfterAttempt(validator, last, outlook));
   const holder = nodes.find((node) => node.holder);
-  const maySign = health === 'failing' && lease !== undefined && !isMidMove(lease) && !pause;
+  const hasKey = lease?.phase === 'HELD' || lease?.phase === 'RELEASED';
+  const maySign = health === 'failing' && hasKey && !pause;
   // A node of another table may sign, so that comes first.
   if (last && getEndReason(last) === 'TableReplaced') return remedy;
   if (!holder || !maySign || !(isRefused || isFailure(last?.end))) return remedy;
