@@ -47,7 +47,7 @@ export class ClientKeeper {
     this.#markerFile = getStartMarker(options.stateDir);
   }
 
-  /** Set while the client is down or starting, or keeps crashing. */
+  /** Set while the client is down, stopping or starting, or keeps crashing. */
   get distress(): Distress | null {
     return this.#backoff.distress ?? this.#notRunning;
   }
@@ -105,7 +105,8 @@ export class ClientKeeper {
   async #poll(signal: AbortSignal): Promise<void> {
     const { systemctl, unit } = this.#options;
     const { distress, hasCrashed, phase } = await this.#monitor.check();
-    this.#notRunning = phase === 'stopped' || phase === 'starting' ? distress : null;
+    const isStopping = phase === 'unknown' && distress?.kind === 'interrupted';
+    this.#notRunning = phase === 'stopped' || phase === 'starting' || isStopping ? distress : null;
     if (!hasCrashed) {
       this.#backoff.onStarted();
       if (distress === null && !existsSync(this.#markerFile)) writeFileSync(this.#markerFile, '');
