@@ -17,7 +17,9 @@ const pollMs = durationMs(5_000);
 
 const restartCommand =
   'sudo systemctl restart amazon-ssm-agent (on Ubuntu: sudo snap restart amazon-ssm-agent)';
-const offlineFix = `Check that the machine runs and reaches SSM, and that its role has AmazonSSMManagedInstanceCore. On the machine, run: ${restartCommand}.`;
+
+const getOfflineFix = ({ node, config }: NodeEntry): string =>
+  `Check that the machine runs and reaches SSM, and that its role has AmazonSSMManagedInstanceCore. On the machine, run: ${restartCommand}. If the machine is gone for good, run: baton node remove ${node.name} --validator ${config.id} --gone  `;
 
 const readVersion = (admin: Admin, { node }: NodeEntry): Promise<string | undefined> =>
   admin.at(node).machines.agentVersion(node.id);
@@ -34,10 +36,7 @@ const requireVersion = (entry: NodeEntry, version: string): void => {
 export const requireAgent = async (admin: Admin, entry: NodeEntry): Promise<void> => {
   const version = await withRetries(admin, () => readVersion(admin, entry));
   if (version === undefined) {
-    throw setupFailed(
-      `${entryLabel(entry)}: its SSM agent is not online`,
-      `${offlineFix} If the machine is gone for good, run: baton node remove ${entry.node.name} --validator ${entry.config.id} --gone  `,
-    );
+    throw setupFailed(`${entryLabel(entry)}: its SSM agent is not online`, getOfflineFix(entry));
   }
   requireVersion(entry, version);
 };
@@ -100,9 +99,11 @@ export async function* whenOnline<Entry extends NodeEntry>(
         obstacles.push(obstacle);
       }
     }
-    if (waiting.size === 0) return;
+    const [first] = waiting;
+    if (first === undefined) return;
     if (minute >= wakeMinutes) {
-      throw setupFailed(`after ${wakeMinutes} minutes, ${obstacles.join('; ')}`, offlineFix);
+      const message = `after ${wakeMinutes} minutes, ${obstacles.join('; ')}`;
+      throw setupFailed(message, getOfflineFix(first));
     }
     if (minute > reportedMinute) {
       const labels = [...waiting].map(entryLabel).join(', ');

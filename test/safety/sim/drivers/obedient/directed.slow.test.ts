@@ -7,7 +7,7 @@ import { isolation } from '../faults.ts';
 import { memberModels, models } from '../models.ts';
 import type { DriverModel } from '../network.ts';
 import { planEvent } from '../plan.ts';
-import { stopGuard } from './machine-steps.ts';
+import { restartGuard, stopGuard } from './machine-steps.ts';
 import type { ObedientOperator } from './operator.ts';
 import { lossForGood, unrepairedFaults, type ObedientPlan } from './plan.ts';
 import { simulateObedience } from './rules.ts';
@@ -148,19 +148,22 @@ test('a retirement ends although the policy accepts no proof from the guard', as
   expect(lines.filter((line) => line.includes('Start its guard'))).toEqual([]);
 });
 
-test.each(Object.entries(memberModels))(
-  '%s: a member is not safe to reboot while the client of the other one is stopped',
-  async (_, model) => {
+describe.each(Object.entries(memberModels))('%s: a member is not safe to reboot', (_, model) => {
+  test.each([
+    ['stopped', 9_000, 90_000],
+    ['stopping', 80_000, 0],
+  ])('while the client of the other one is %s', async (__, stopMs, afterMs) => {
     const members = { arrangement: 'active-active', policy: 'stop', nodes: 2 } as const;
-    const { acts } = await obey(model, members, async (operator) => {
+    const pace = { ...model.pace, stopMs };
+    const { acts } = await obey(model, { ...members, pace }, async (operator) => {
       const [amber, birch] = operator.deployment.machines;
       birch.systemd.stop();
-      await wait(operator, 90_000);
+      await wait(operator, afterMs);
       await drainMachine(operator, amber);
     });
     expect(acts).not.toContain('reboot (amber)');
-  },
-);
+  });
+});
 
 test("a member's failed claim does not hide that its client was stopped", () =>
   obey(
@@ -221,6 +224,21 @@ describe('a validator is renamed', () => {
       rename.run,
     ));
 
+  test('although a machine is lost while the new guards are installed', async () => {
+    const { acts } = await obey(keymanager, { ...rename.needs }, async (operator) => {
+      const { deployment } = operator;
+      const { world, standby } = deployment;
+      assert(standby);
+      const loseStandby = (): void => {
+        if (world.config.id === validator) world.scheduler.after(100, 'watch', loseStandby);
+        else lossForGood.begin(standby, deployment);
+      };
+      loseStandby();
+      await rename.run(operator);
+    });
+    expect(acts).toContain('baton node remove birch --validator hub-2 --gone');
+  });
+
   test('although one of its two members is lost', () =>
     obey(
       memberModels['cometbft-active-active'],
@@ -263,6 +281,20 @@ describe('with distinct keys', () => {
       await drainMachine(operator, standby);
     });
     expect(acts).not.toContain('reboot (birch)');
+  });
+
+  test('a fenced holder is not told to start its client after a retirement is undone', async () => {
+    const { acts } = await obey(polkadot, { nodes: 1 }, async (operator) => {
+      const { holder } = operator.deployment;
+      operator.declined = /^baton node remove/;
+      await operator.planStop(() => persist(operator, `baton retire ${validator} --stop`));
+      await persist(operator, `baton undo ${validator}`);
+      holder.nodeMasked = true;
+      holder.guardMasked = false;
+      restartGuard(holder);
+      await wait(operator, 300_000);
+    });
+    expect(acts).not.toContain('start the client (amber)');
   });
 
   test('a retirement is undone while a standby signs', () =>

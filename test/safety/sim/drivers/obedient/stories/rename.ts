@@ -28,14 +28,26 @@ const editFile = ({ deployment }: ObedientOperator): void => {
   Object.assign(file.validators[0], { id: newId, nodes, holder: holder?.name });
   deployment.hasLease = false;
   world.replaceFirst(parseFile(file));
-  // A guard's state belongs to its validator, and the simulated machines have one folder for it.
-  for (const { disk, guardFile } of kept) {
+};
+
+/** A guard's state belongs to its validator, and the simulated machines have one folder for it. */
+const clearGuardState = ({ deployment }: ObedientOperator): void => {
+  for (const { disk, guardFile } of deployment.listed) {
     disk.clear();
     const { stateDir } = guardFile.paths;
     rmSync(stateDir, { recursive: true });
     mkdirSync(stateDir);
   }
 };
+
+/** The removal of a node that is lost meanwhile asks the operator to take it out of the file. */
+const addNodes = (operator: ObedientOperator): Promise<unknown> =>
+  persist(operator, () => {
+    const isRemoved = ({ name }: { name: string }): boolean =>
+      operator.acts.some(({ text }) => text.includes(`Remove ${newId}/${name} from`));
+    if (operator.deployment.listed.some(isRemoved)) editFile(operator);
+    return `baton node add --all --validator ${newId}`;
+  });
 
 /** With distinct keys, the stash may have chosen another node meanwhile. That one is the holder. */
 const stopOldSigner = ({ deployment }: ObedientOperator): void => {
@@ -60,8 +72,9 @@ export const rename: Story = {
       await persist(operator, `baton retire ${validator}`);
       await removeNodes(operator);
       editFile(operator);
+      clearGuardState(operator);
       deployment.listed.forEach(unmask);
-      await persist(operator, `baton node add --all --validator ${newId}`);
+      await addNodes(operator);
       for (const machine of deployment.listed) {
         if (machine.up && machine.runsOnStandby) deployment.startByHand(machine, 'start');
       }
