@@ -57,6 +57,7 @@ class Drill {
   readonly #startedMs: MonotonicMs;
   /** When the first execution started. */
   verdictMs: MonotonicMs;
+  lastExecution: ExecutionName | null = null;
   /** How the last execution ended: SUCCEEDED, or the name of its failure state. */
   end = '';
   downMs: number | null = null;
@@ -220,6 +221,7 @@ class Drill {
         return described.status === 'RUNNING' ? null : described;
       },
     );
+    this.lastExecution = execution;
     this.end = ended.status === 'SUCCEEDED' ? 'SUCCEEDED' : (ended.error ?? ended.status);
     this.#cause = ended.cause ?? ended.sentence ?? '';
     const { what, downMs } = findEnding(ended, await reportSteps());
@@ -279,8 +281,9 @@ const drillGuarded = async (
   const hasExpectedHolder =
     lease?.holder === world[scenario.holder].id &&
     (scenario.holder === 'birch') === (takeover !== null);
-  const called = world.cloud.published.filter(({ subject }) =>
-    subject.includes(scenario.end),
+  const called = world.cloud.published.filter(
+    ({ attributes: { kind, execution, over } }) =>
+      kind === 'ended' && execution === drill.lastExecution && over === undefined,
   ).length;
   const wasAlerted = scenario.end === 'SUCCEEDED' || scenario.end === 'Denied' || called > 0;
   const toSignatureMs = takeover === null ? null : elapsedMs(verdictMs, takeover.atMs);
