@@ -6,7 +6,7 @@ import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import type { ClientLaunch } from '../../interface/node/launch.ts';
 import { CrashBackoff } from '../../shared/node/crash-backoff.ts';
-import { UnitMonitor } from '../../shared/node/unit-monitor.ts';
+import { UnitMonitor, type UnitCheck } from '../../shared/node/unit-monitor.ts';
 import { KeyReload, type ServedKeys } from './key-reload.ts';
 
 /** Each poll starts a process. */
@@ -50,6 +50,12 @@ export class ClientKeeper {
   /** Set while the client is down, stopping or starting, or keeps crashing. */
   get distress(): Distress | null {
     return this.#backoff.distress ?? this.#notRunning;
+  }
+
+  /** Like `distress`, which can be as old as the last poll. */
+  async readDistress(): Promise<Distress | null> {
+    await this.#check().catch(logAndReturn('Checking the validator client', undefined));
+    return this.distress;
   }
 
   /** A unit's state alone does not tell a crash loop from a stop, which can leave it failed too. */
@@ -102,11 +108,16 @@ export class ClientKeeper {
     await this.#options.systemctl.start(this.#options.unit);
   }
 
+  async #check(): Promise<UnitCheck> {
+    const check = await this.#monitor.check();
+    const { distress, isStopping, phase } = check;
+    this.#notRunning = phase === 'stopped' || phase === 'starting' || isStopping ? distress : null;
+    return check;
+  }
+
   async #poll(signal: AbortSignal): Promise<void> {
     const { systemctl, unit } = this.#options;
-    const { distress, hasCrashed, phase } = await this.#monitor.check();
-    const isStopping = phase === 'unknown' && distress?.kind === 'interrupted';
-    this.#notRunning = phase === 'stopped' || phase === 'starting' || isStopping ? distress : null;
+    const { distress, hasCrashed } = await this.#check();
     if (!hasCrashed) {
       this.#backoff.onStarted();
       if (distress === null && !existsSync(this.#markerFile)) writeFileSync(this.#markerFile, '');

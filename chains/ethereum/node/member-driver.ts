@@ -157,12 +157,14 @@ export class EthereumMemberDriver implements MemberDriver {
     this.#host.signer.unload();
   }
 
-  health(isMember: boolean, signal: AbortSignal): Promise<Health> {
+  async health(isMember: boolean, signal: AbortSignal): Promise<Health> {
+    // A drain of the other member relies on this one's next report, so that must be current.
+    const clientDistress = await this.#keeper?.readDistress();
     return this.#host.health(
       {
         isActivated: isMember && this.#isGateOpen,
         // Only the next claim ends a fault, and a client that is down makes none.
-        fault: this.#keeper?.distress ?? this.#fault,
+        fault: clientDistress ?? this.#fault,
         notice: this.#keeper?.pendingRestart,
       },
       signal,

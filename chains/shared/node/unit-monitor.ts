@@ -70,6 +70,8 @@ export interface UnitCheck extends Pick<UnitStatus, 'run'> {
   readonly distress: Distress | null;
   /** Unlike the phase `failed`, this is false for a run that has got past the start lock. */
   readonly hasCrashed: boolean;
+  /** Its process may still work for a while. */
+  readonly isStopping: boolean;
   readonly isMasked: boolean;
 }
 
@@ -203,7 +205,7 @@ export class UnitMonitor {
    */
   async check(keyRun: string | null = null): Promise<UnitCheck> {
     const status = await this.read();
-    const { hasCrashed, loadState, run } = status;
+    const { hasCrashed, loadState, run, state } = status;
     let phase = getUnitPhase(status);
     const isUp = phase === null || phase === 'starting';
     if (isUp && keyRun !== null && run !== null && run !== keyRun) phase = 'failed';
@@ -212,6 +214,7 @@ export class UnitMonitor {
       phase,
       distress: this.#evaluate(status),
       hasCrashed,
+      isStopping: state === 'deactivating',
       isMasked: loadState === 'masked',
     };
   }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../../../../adapters/aws/stores/items.ts';
 import { validator } from '../../enrolment.ts';
 import { advance } from '../../unattended.ts';
 import { firstStart, type ClientEvent } from '../events.ts';
@@ -162,6 +163,26 @@ describe.each(Object.entries(memberModels))('%s: a member is not safe to reboot'
       await drainMachine(operator, amber);
     });
     expect(acts).not.toContain('reboot (amber)');
+  });
+});
+
+test('a drain can rely on a report: it shows a client that has been stopping for a second', () => {
+  const model = memberModels['ethereum-active-active'];
+  const pace = { ...model.pace, stopMs: 9_000 };
+  return obey(model, { arrangement: 'active-active', policy: 'stop', pace }, async (operator) => {
+    const { world, machines } = operator.deployment;
+    const [, birch] = machines;
+    const readDistress = () =>
+      world.table.items.get(itemKeys.node(validator, birch.id))?.['distress']?.S;
+    for (let round = 0; round < 4; round++) {
+      expect(readDistress()).toBeUndefined();
+      birch.systemd.stop();
+      await wait(operator, 1_000);
+      expect(readDistress()).toMatch(/^ValidatorDown/);
+      await wait(operator, 10_000);
+      birch.systemd.start();
+      await wait(operator, 59_500);
+    }
   });
 });
 
