@@ -26,9 +26,9 @@ export const parseDistressCode = (report: Report): string | null =>
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
   parseDistressCode(report) === code;
 
-/** Its client's unit is masked, so the guard has not said yet whether the client may start. */
-export const reportsMaskedClient = (report: Report): boolean =>
-  /^ValidatorDown: \S+ is masked\b/.test(report?.distress ?? '');
+/** False while its unit is masked, because the guard has not said yet whether the client may start. */
+export const reportsClientToStart = (report: Report): boolean =>
+  /^ValidatorDown: (?!\S+ is masked\b)/.test(report?.distress ?? '');
 
 /** What Verify has seen of the new holder, from the reason that the state Reassess gives. */
 export const parseNewHolderFailure = (reason: string): 'reported' | 'silent' | null => {

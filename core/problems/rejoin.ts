@@ -1,4 +1,4 @@
-import { reportsDistress, reportsMaskedClient } from '../compat/legacy-text.ts';
+import { reportsClientToStart } from '../compat/legacy-text.ts';
 import { getNodeName } from '../config/node-names.ts';
 import { isStandbySigning } from '../failover/readiness/distinct-keys.ts';
 import { findAwaitedProof } from '../failover/readiness/observations.ts';
@@ -75,9 +75,7 @@ export const describeQuarantine = (snapshot: ValidatorSnapshot, node: NodeId): R
     const remedy =
       progress.obstacle === undefined ? null : adviseOnSilence(snapshot, node, progress);
     // Its guard may have stopped it, as one that could sign with a key of its own.
-    const report = snapshot.reports[node];
-    const isDown = reportsDistress(report, 'ValidatorDown') && !reportsMaskedClient(report);
-    const action = isDown ? startClient(name) : null;
+    const action = reportsClientToStart(snapshot.reports[node]) ? startClient(name) : null;
     return { happened, outlook, ...(remedy ?? { action, command: null }), isExpected };
   }
   return {

@@ -1,8 +1,8 @@
 import {
   hasDistressTrait,
   parseDistressCode,
+  reportsClientToStart,
   reportsDistress,
-  reportsMaskedClient,
   reportsNodeFault,
 } from '../compat/legacy-text.ts';
 import type { ValidatorConfig } from '../config/config.ts';
@@ -28,8 +28,7 @@ export const describeFault = ({ name, guard, current }: NodeView): string | null
 
 /** For the fault that its guard reports. Null if the node waits for an operator or its client. */
 const adviseOnDistress = (name: string, report: NodeReport | undefined): string | null => {
-  if (reportsMaskedClient(report)) return followReport(name);
-  if (reportsDistress(report, 'ValidatorDown')) return startClient(name);
+  if (reportsClientToStart(report)) return startClient(name);
   if (reportsDistress(report, 'Starting')) {
     return `Wait for the client on ${name} to start, and repair it if it does not.`;
   }

@@ -115,7 +115,7 @@ export const stoppedByOperator = (unit: string): Distress => ({
   message: `${unit} was stopped. Next: systemctl start ${unit}`,
 });
 
-/** `reportsMaskedClient` reads the first words. */
+/** `reportsClientToStart` reads the first words. */
 export const masked = (unit: string): Distress => ({
   ...stoppedByOperator(unit),
   message: `${unit} is masked, as after a fence, which also renames a unit file in /etc/systemd/system to ${unit}.fenced. Next: sudo systemctl unmask ${unit}, and rename that file back`,
