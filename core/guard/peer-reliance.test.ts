@@ -21,7 +21,9 @@ test.each([
   ['its facts cannot be read, and the holder is silent', null, true, [amber], true],
 ])('whether the holder needs a standby if %s', (_, facts, promised, silent, isNeeded) => {
   const reports = { [amber]: holder, [birch]: makeReport({ node: birch, promised }) };
-  const state = { lease: { holder: amber }, reports, guardFacts: { [birch]: facts }, silent };
+  const lease = { holder: amber, phase: 'HELD' } as const;
+  const state = { lease, reports, guardFacts: { [birch]: facts }, silent };
   expect(maySignOnPromises(state, birch)).toBe(isNeeded);
   expect(maySignOnPromises(state, cedar)).toBe(false);
+  expect(maySignOnPromises({ ...state, lease: { ...lease, phase: 'FENCED' } }, birch)).toBe(false);
 });

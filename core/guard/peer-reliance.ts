@@ -10,7 +10,7 @@ import type { FactsByNode } from './facts.ts';
  */
 
 export interface PeerState {
-  readonly lease: Pick<Lease, 'holder'> | undefined;
+  readonly lease: Pick<Lease, 'holder' | 'phase'> | undefined;
   readonly reports?: Readonly<Record<string, NodeReport | undefined>>;
   readonly guardFacts?: FactsByNode | undefined;
   readonly silent?: readonly string[];
@@ -18,7 +18,9 @@ export interface PeerState {
 
 /** The nodes whose promises the holder would need, if it lost its route to AWS now. */
 export const listAsked = ({ lease, reports }: PeerState): readonly NodeId[] => {
-  const holder = lease && reports?.[lease.holder];
+  // The last report of a fenced holder may be from before its fence.
+  if (!lease || lease.phase === 'FENCED') return [];
+  const holder = reports?.[lease.holder];
   return holder?.signing ? (holder.asks ?? []) : [];
 };
 

@@ -186,7 +186,9 @@ const removeGuard = async (
   const label = entryLabel(entry);
   // The prompt and the deployments take time, during which a custodian may enrol it.
   await requireStandby(admin, entry);
-  if (!gone) await requireGuardIsSpare(admin, entry);
+  // A retired holder may be lost or removed already, and then never reports again.
+  const isRetired = await admin.records.past.retirement(entry.config.id);
+  if (!gone && !isRetired) await requireGuardIsSpare(admin, entry);
   await runStep(admin, `${label}: 1/3 removing it from the stored configuration`, () =>
     removeFromConfig(admin, entry),
   );

@@ -245,6 +245,21 @@ describe('a validator is renamed', () => {
       rename.run,
     ));
 
+  test('although its holder, which asks for promises, is lost after the retirement', () =>
+    obey(
+      cometbft,
+      { nodes: 3, policy: 'ask', hosting: 'unswitched', ...rename.needs },
+      async (operator) => {
+        const { deployment } = operator;
+        await operator.planStop(async () => {
+          await operator.type(`baton retire ${validator}`);
+          lossForGood.begin(deployment.holder, deployment);
+          await wait(operator, 120_000);
+        });
+        await rename.run(operator);
+      },
+    ));
+
   test('although a machine is lost while the new guards are installed', async () => {
     const { acts } = await obey(keymanager, { ...rename.needs }, async (operator) => {
       const { deployment } = operator;
