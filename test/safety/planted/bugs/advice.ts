@@ -24,7 +24,7 @@ export const adviceBugs: readonly Bug[] = [
         'return false;',
       ),
     ],
-    catchers: obey('--driver', 'polkadot-distinct-keys'),
+    catchers: obey('--driver', 'polkadot-distinct-keys', '--story', 'stop-undo'),
   },
   {
     name: 'export-after-a-stopped-guard',
@@ -55,6 +55,6 @@ export const adviceBugs: readonly Bug[] = [
         'fix: `Close the arbiter: baton gate close ${id}. Run this again.',
       ),
     ],
-    catchers: obey('--driver', 'ethereum-active-active'),
+    catchers: obey('--driver', 'ethereum-active-active', '--story', 'key-return'),
   },
 ];

@@ -76,8 +76,8 @@ export const watermarkBugs: readonly Bug[] = [
     story: 'A Solana holder that has signed on archives its own tower, and does not wait.',
     edits: [returnsAsNew],
     catchers: [
-      sim('--driver', 'solana', '--seed', '12'),
-      sim('--driver', 'solana', '--seeds', '60'),
+      sim('--driver', 'solana', '--seed', '97'),
+      sim('--driver', 'solana', '--seeds', '200'),
     ],
   },
   {
