@@ -4,11 +4,10 @@ import { BatonError } from '../../core/errors.ts';
 import { describeFacts, stoppedClientWarning } from '../../core/approvals/attestation.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
 import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
-import { hasDistinctKeys, isStandbySigning } from '../../core/failover/readiness/distinct-keys.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { requireSilent } from '../../core/watch/still-signing.ts';
-import { readReports } from '../queries/reports.ts';
+import { findSigningStandby } from '../queries/signing-standby.ts';
 import { probeForSignatures, type EarlierProbes } from '../queries/still-signing.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -63,19 +62,6 @@ export const recordBaselineProbe = async (
   }
 };
 
-/** With distinct keys the stash may have chosen a standby, and the signatures are then its own. */
-const hasSigningStandby = async (
-  deps: StoppedDeps,
-  config: ValidatorConfig,
-  { node }: ApprovalRecord,
-  signal: AbortSignal,
-): Promise<boolean> => {
-  if (!hasDistinctKeys(config)) return false;
-  const others = config.nodes.map(({ id }) => id).filter((id) => id !== node);
-  const reports = await readReports(deps, config.id, others, signal);
-  return isStandbySigning(reports);
-};
-
 /**
  * @throws BatonError HolderSigns if the chain shows the validator's signatures, or has not yet
  * advanced without them. ProbeFailed if the chain cannot confirm the stop and the statement does
@@ -96,7 +82,7 @@ export const requireStopped = async (
     deps.approvals.readBaselines(record.id, signal),
     deps.approvals.readHeads(record.validator, signal),
   ]);
-  if (await hasSigningStandby(deps, config, record, signal)) return;
+  if (await findSigningStandby(deps, config, record.node, signal)) return;
   const probeSignal = AbortSignal.any([signal, deps.clock.timeout(options.probeMs)]);
   const forMs = durationMs(Math.max(0, options.probeMs - singleProbeMs));
   const { signs, ...probes } = await probeForSignatures(

@@ -5,6 +5,8 @@ import { describeFacts, stoppedClientWarning } from '../../../core/approvals/att
 import { isPlaceholder, minStatementLength } from '../../../core/approvals/statement.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import { findSigningStandby } from '../../../functions/queries/signing-standby.ts';
 import { requireConfig } from '../../../functions/queries/validator.ts';
 import { readLastLane } from '../../operations/arbiter-lanes.ts';
 import {
@@ -20,6 +22,7 @@ import type { CommandResult } from '../../io/output.ts';
 import type { retireJson } from './json.ts';
 
 const leavingGuide = 'docs/advanced.md#leave-active-active';
+const requestMs = durationMs(10_000);
 
 const requireAtRest = async (context: Context, config: ValidatorConfig): Promise<void> => {
   const { id } = config;
@@ -108,10 +111,12 @@ const retireMonitored = async (
   };
 };
 
-const describeRetired = (
-  { id, custody }: ValidatorConfig,
+const describeRetired = async (
+  context: Context,
+  config: ValidatorConfig,
   ended: Lease | undefined,
-): Omit<CommandResult<typeof retireJson>, 'json'> => {
+): Promise<Omit<CommandResult<typeof retireJson>, 'json'>> => {
+  const { id, custody } = config;
   const removeNodes = `baton node remove --all --validator ${id}`;
   const cleanUp =
     'Then take it out of validators.yaml, and close any page about it that is still open.';
@@ -129,8 +134,15 @@ const describeRetired = (
     };
   }
   if (ended) {
+    const signal = context.clock.timeout(requestMs);
+    const standby = await findSigningStandby(context, config, ended.holder, signal);
     return {
-      lines: [`${id} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`],
+      lines: [
+        `${id} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`,
+        ...(standby
+          ? [`${standby.name} keeps signing with its own session keys until you remove that node.`]
+          : []),
+      ],
       next: adviseHandBack('docs/operations/keys.md#back-to-a-plain-key-file'),
     };
   }
@@ -187,5 +199,6 @@ export const retire = async (
           stop: prepareFence(context, retired, options),
         })
       : undefined;
-  return { ...describeRetired(retired.config, ended), json: { validator, retired: true } };
+  const result = await describeRetired(context, retired.config, ended);
+  return { ...result, json: { validator, retired: true } };
 };

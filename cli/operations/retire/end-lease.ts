@@ -32,6 +32,7 @@ import { checkLapseAllowed } from '../../../core/safety/table-identity.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import { lapseMs } from '../../../core/safety/timing.ts';
 import { logVotes } from '../../../functions/queries/recorded-votes.ts';
+import { findSigningStandby } from '../../../functions/queries/signing-standby.ts';
 import { requireSameTable } from '../../../functions/queries/table-identity.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { getLogCommand } from '../../../core/guard/installed-facts.ts';
@@ -221,17 +222,19 @@ export const endLease = async (
     `An attestation states that ${describeFacts(holder)}. ${stoppedClientWarning} ${failedFenceAdvice}`,
   );
   context.output.progress(`Fence command: ${fenceCommand}`);
-  await requireSilentHolder(context, config, {
-    signer: holder,
-    ifSigning: {
-      problem,
-      fix: `Let its guard reach AWS, power it off or run the fence command on it, and stop anything else that has the key. Then: baton retire ${id} --stop`,
-    },
-    ifUnconfirmed:
-      statement === undefined || acknowledgesChainNotSeen(statement)
-        ? null
-        : `Only if you have checked yourself that ${describeFacts('the node')}, add the words "${chainNotSeenPhrase}" to the statement.`,
-  });
+  if (!(await findSigningStandby(context, config, node, context.clock.timeout(requestMs)))) {
+    await requireSilentHolder(context, config, {
+      signer: holder,
+      ifSigning: {
+        problem,
+        fix: `Let its guard reach AWS, power it off or run the fence command on it, and stop anything else that has the key. Then: baton retire ${id} --stop`,
+      },
+      ifUnconfirmed:
+        statement === undefined || acknowledgesChainNotSeen(statement)
+          ? null
+          : `Only if you have checked yourself that ${describeFacts('the node')}, add the words "${chainNotSeenPhrase}" to the statement.`,
+    });
+  }
   if (attestation) {
     return record({ kind: 'attested', node, term, atMs: context.clock.epochMs(), ...attestation });
   }

@@ -303,6 +303,21 @@ describe('with distinct keys', () => {
     expect(acts).not.toContain("correct the guard's file (birch)");
   });
 
+  test("a standby's signatures do not keep a lost holder's lease from ending", async () => {
+    const { lines } = await obey(polkadot, { hosting: 'unswitched' }, async (operator) => {
+      const { holder, network } = operator.deployment;
+      operator.declined = /^baton node remove/;
+      await operator.planStop(async () => {
+        await operator.type(`baton retire ${validator}`);
+        lossForGood.begin(holder, operator.deployment);
+        await wait(operator, (network.setKeys?.('birch') ?? 0) + 60_000);
+        await persist(operator, `baton retire ${validator} --stop`);
+      });
+      await complete(operator, `baton undo ${validator}`);
+    });
+    expect(lines).toContainEqual(expect.stringMatching(/birch keeps signing/));
+  });
+
   test('the stash is told to set the keys of one standby only', async () => {
     const { acts } = await obey(polkadot, { nodes: 3, ...strike(lossForGood, 'holder') });
     expect(acts.filter((what) => what.startsWith('set new session keys'))).toHaveLength(1);

@@ -1,0 +1,19 @@
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { hasDistinctKeys, isStandbySigning } from '../../core/failover/readiness/distinct-keys.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import { readReports } from './reports.ts';
+import type { ReleaseSources } from './sources.ts';
+
+/** With distinct keys the stash may have chosen a standby, and the signatures are then its own. */
+export const findSigningStandby = async (
+  sources: Pick<ReleaseSources, 'records'>,
+  config: ValidatorConfig,
+  holder: NodeId | undefined,
+  signal: AbortSignal,
+): Promise<NodeConfig | undefined> => {
+  if (!hasDistinctKeys(config)) return undefined;
+  const standbys = config.nodes.filter(({ id }) => id !== holder);
+  const ids = standbys.map(({ id }) => id);
+  const reports = await readReports(sources, config.id, ids, signal);
+  return standbys.find(({ id }) => isStandbySigning({ [id]: reports[id] }));
+};
