@@ -1,7 +1,10 @@
 import { edit, sim, type Bug, type Catcher } from '../bug.ts';
 
-/** Random runs, narrowed only to keep the search short. */
-const obey = (...args: string[]): Catcher[] => [sim('--obedient', ...args, '--seeds', '150')];
+/** A seed that is known to catch the bug, and a search for when a change has altered what it draws. */
+const obey = (seed: number, ...args: string[]): Catcher[] => [
+  sim('--obedient', ...args, '--seed', String(seed)),
+  sim('--obedient', ...args, '--seeds', '150'),
+];
 
 /** Advice that does harm, or leads nowhere. */
 export const adviceBugs: readonly Bug[] = [
@@ -10,7 +13,7 @@ export const adviceBugs: readonly Bug[] = [
     story: 'Every silent guard is to be restarted, also that of a holder which signs without AWS.',
     violates: 'liveness',
     edits: [edit('core/problems/node-problems.ts', 'if (!isNeeded) return null;', 'return null;')],
-    catchers: obey('--driver', 'cometbft'),
+    catchers: obey(70, '--driver', 'cometbft'),
   },
   {
     name: 'stopped-holder-gets-no-term',
@@ -24,7 +27,7 @@ export const adviceBugs: readonly Bug[] = [
         'return false;',
       ),
     ],
-    catchers: obey('--driver', 'polkadot-distinct-keys', '--story', 'stop-undo'),
+    catchers: obey(18, '--driver', 'polkadot-distinct-keys', '--story', 'stop-undo'),
   },
   {
     name: 'export-after-a-stopped-guard',
@@ -37,7 +40,7 @@ export const adviceBugs: readonly Bug[] = [
         '`Stop the guard of ${nodeLabel(config, lease.holder)}: sudo systemctl stop baton-guard@${config.id}`',
       ),
     ],
-    catchers: obey('--driver', 'cometbft'),
+    catchers: obey(14, '--driver', 'cometbft'),
   },
   {
     name: 'returning-key-closes-the-arbiter',
@@ -55,6 +58,6 @@ export const adviceBugs: readonly Bug[] = [
         'fix: `Close the arbiter: baton gate close ${id}. Run this again.',
       ),
     ],
-    catchers: obey('--driver', 'ethereum-active-active', '--story', 'key-return'),
+    catchers: obey(1, '--driver', 'ethereum-active-active', '--story', 'key-return'),
   },
 ];
