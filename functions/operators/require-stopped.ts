@@ -1,5 +1,4 @@
 import { getRecheckDelay } from '../../chains/queries/still-signing.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { describeFacts, stoppedClientWarning } from '../../core/approvals/attestation.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
