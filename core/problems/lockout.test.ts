@@ -9,6 +9,7 @@ import {
   proof,
   robin,
   t,
+  withOneNode,
 } from '../../test/support/core.ts';
 import { encodeTakeoverWait } from '../guard/takeover-wait.ts';
 import { endClaim } from '../safety/lease.ts';
@@ -103,10 +104,10 @@ test.each<[string, SnapshotOverrides]>([
 
 describe('a single node whose power Baton has cut', () => {
   const view = (powerOn: boolean, agoMs: number, change: SnapshotOverrides = {}) => {
-    const config = makeConfig();
+    const config = makeConfig(withOneNode);
     const evidence = proof({ kind: 'powered-off', atMs: nowMs - agoMs });
     const snapshot = makeSnapshot({
-      config: { ...config, nodes: config.nodes.slice(0, 1), policy: { ...config.policy, powerOn } },
+      config: { ...config, policy: { ...config.policy, powerOn } },
       lease: fencing({ phase: 'FENCED', candidate: amber, evidence }),
       claimRunning: false,
       verdict: 'failing',
