@@ -153,7 +153,12 @@ export class WriterFile implements WriterStore {
 
   async save(progress: WriterProgress): Promise<void> {
     const last = { ...progress, place: this.place ?? '' };
+    await this.#writeLast(last);
+    // Not earlier: a guard that is taking over needs the previous writer's record until it goes on.
     this.#records = { ...this.#records, last };
+  }
+
+  async #writeLast(last: WriterRecord): Promise<void> {
     if (this.#sync) {
       try {
         const replacement = this.#toReplacement('writer.json', last);

@@ -56,6 +56,19 @@ describe.each(names)('%s', (name) => {
       expect([deployment.missedMs, holder.process.starts]).toEqual([0, 0]);
     }));
 
+  test('misses nothing while its guard restarts on a slow disk', () =>
+    play(
+      name,
+      async (holder, deployment) => {
+        for (let round = 0; round < 12; round++) {
+          holder.restartGuard();
+          await advance(deployment.world, 8_000);
+        }
+        expect([deployment.missedMs, holder.process.starts]).toEqual([0, 0]);
+      },
+      { switches: { maxSyncMs: 1_500 } },
+    ));
+
   test('can be restarted in a later outage, although KMS failed at the adoption', () =>
     play(name, async (holder, deployment) => {
       const { world } = deployment;
