@@ -285,6 +285,15 @@ describe('a guard', () => {
     expect(diagnosisFor({ reports: silent }, 'armed', 'amber')).toBe('unknown');
     expect(diagnosisFor({ reports: silent }, 'builds')).toBe('unknown');
   });
+  test.each([{ distress: 'ValidatorDown: x' }, { synced: false }])(
+    'that fell silent after reporting %o is looked up in its log, as the status advises',
+    (birch) => {
+      const last = reportSnapshot(2, { birch });
+      const findings = runValidatorChecks({ reports: { value: { before: last, after: last } } });
+      const ready = findings.find(({ check, node }) => check === 'ready' && node === 'birch');
+      expect(ready?.next).toContain('journalctl');
+    },
+  );
   test('that never reported', () => {
     expect(
       diagnosisFor(

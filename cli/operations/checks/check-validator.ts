@@ -49,7 +49,7 @@ import {
 import type { StoredState } from '../../../functions/queries/validator-state.ts';
 import type { ValidatorState } from '../../../core/failover/readiness/validator-state.ts';
 import type { PredictionState } from '../../../core/failover/assess/predict.ts';
-import { getRestartCommand } from '../../../core/guard/installed-facts.ts';
+import { getLogCommand, getRestartCommand } from '../../../core/guard/installed-facts.ts';
 import { toPredictionState } from '../validator-state.ts';
 import type { VerdictState } from '../../../core/watch/verdict.ts';
 import { overdueDays } from './check-fleet.ts';
@@ -319,9 +319,19 @@ const checkNode = (
   const report = state.reports[id];
   if (!report || state.silent.includes(id)) {
     const reason = report ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';
+    const unheard = 'Its guard has sent no recent report.';
+    // The status learns of the silence later, and shows that fault until then.
+    const fault = report?.distress ?? (report?.synced === false ? 'its node is not synced' : null);
+    const ready = fault
+      ? diagnose(
+          'unknown',
+          `${unheard} The last one said: ${endWithPeriod(fault)}`,
+          `On ${name}: ${getLogCommand(reading.validator)}`,
+        )
+      : diagnose('unknown', unheard, next);
     return [
       ['guard', name, fail(reason, next)],
-      ['ready', name, diagnose('unknown', 'Its guard has sent no recent report.', next)],
+      ['ready', name, ready],
     ];
   }
   const ready = checkObserved(
