@@ -1,3 +1,4 @@
+import type { Remedy } from '../advice.ts';
 import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import {
@@ -23,33 +24,39 @@ import type { ValidatorSnapshot } from './snapshot.ts';
 
 type Snapshot = ValidatorSnapshot & { readonly config: ValidatorConfig };
 
+/** The signing standby stays needed until the holder has active keys again. */
+const adviseNewKeys = (standby: string, { name, current }: NodeView, goal: string): Remedy => {
+  const repair = reportsDistress(current ?? undefined, 'KeysPending')
+    ? `Wait until the session keys of ${name} take over.`
+    : `To let the ${goal} finish, give ${name} new session keys: ${rotateKeys}.`;
+  return { action: `Do not stop ${standby}. ${repair}`, command: null };
+};
+
 /** With distinct keys the holder should have the active keys, and so should the target of a move. */
 const checkActiveKeys = (
   { config, lease, reports, running }: Snapshot,
   { nodes }: Evaluation,
-  { id, name, holder: isHolder }: NodeView,
+  { id, name, holder: isHolder, drain }: NodeView,
 ): Finding | null => {
   const report = reports[id];
-  const holder = nodes.find((node) => node.holder)?.current ?? undefined;
-  const advice = describeActiveStandby(config, { name, report }, holder);
-  if (!lease || isHolder || !advice) return null;
+  const holderNode = nodes.find((node) => node.holder);
+  const holder = holderNode?.current ?? undefined;
+  const found = describeActiveStandby(config, { name, report }, holder);
+  if (!lease || isHolder || !found) return null;
+  // Baton moves nothing to a drained machine.
+  const undo = drain === null ? '' : `baton drain ${name} --undo && `;
+  const advice = { ...found, command: found.command && `${undo}${found.command}` };
   const isSigning = reportsDistress(report, 'KeysActive');
   if (isSigning && seemsToHaveKeys(holder)) return { code: 'TwoSignersRisk', ...advice };
   if (isMidMove(lease) && (isSigning || lease.candidate === id)) return null;
-  if (isSigning && lease.phase === 'RELEASED' && running.length > 0) {
-    const waiting = nodeName(config, lease.holder);
-    const repair = reportsDistress(holder, 'KeysPending')
-      ? `Wait until the session keys of ${waiting} take over.`
-      : `To let the move finish, give ${waiting} new session keys: ${rotateKeys}.`;
-    return {
-      code: 'StandbySigning',
-      happened: advice.happened,
-      outlook: `A move is waiting for ${waiting} to sign, and Baton refuses any other until it has ended.`,
-      action: `Do not stop ${name}. ${repair}`,
-      command: null,
-    };
+  if (!isSigning) return { code: 'TwoSignersRisk', ...advice };
+  const finding = { code: 'StandbySigning', ...advice } as const;
+  if (holderNode && lease.phase === 'RELEASED' && running.length > 0) {
+    const outlook = `A move is waiting for ${holderNode.name} to sign, and Baton refuses any other until it has ended.`;
+    return { ...finding, outlook, ...adviseNewKeys(name, holderNode, 'move') };
   }
-  return { code: isSigning ? 'StandbySigning' : 'TwoSignersRisk', ...advice };
+  const canReplace = drain !== null && holderNode?.drain === null && holder?.synced === true;
+  return canReplace ? { ...finding, ...adviseNewKeys(name, holderNode, 'drain') } : finding;
 };
 
 const checkOwnKey = (

@@ -334,6 +334,15 @@ describe('with distinct keys', () => {
     expect(acts).not.toContain('reboot (birch)');
   });
 
+  test('a standby that signs can be drained', () =>
+    obey(polkadot, {}, async (operator) => {
+      await wait(operator, (operator.deployment.network.setKeys?.('birch') ?? 0) + 60_000);
+      operator.declined = /^baton drain birch --undo/;
+      await complete(operator, 'baton drain birch');
+      operator.declined = undefined;
+      await complete(operator, 'baton drain birch --undo');
+    }));
+
   test('a fenced holder is not told to start its client after a retirement is undone', async () => {
     const { acts } = await obey(polkadot, { nodes: 1 }, async (operator) => {
       const { holder } = operator.deployment;

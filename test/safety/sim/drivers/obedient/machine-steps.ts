@@ -210,7 +210,7 @@ export const repairs: readonly Repair[] = [
   },
   {
     id: 'give a waiting holder new session keys',
-    pattern: /To let the move finish, give (?<node>\w+) new session keys/,
+    pattern: /To let the (move|drain) finish, give (?<node>\w+) new session keys/,
     applies: ({ up }) => up,
     run: ({ name }, { network }) => network.setKeys?.(name),
   },
