@@ -1,6 +1,6 @@
 import type { Remedy } from '../advice.ts';
 import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
-import { nodeName, type ValidatorConfig } from '../config/config.ts';
+import type { ValidatorConfig } from '../config/config.ts';
 import {
   describeActiveStandby,
   reportsActiveKeys,
