@@ -250,6 +250,8 @@ export const verifyMemory = z.object({
   acceptsOldTerm: z.literal(true).optional(),
   /** `waitedMs` when the holder's client was last seen starting. */
   startingMs: z.number().optional(),
+  /** `waitedMs` at the first of the consecutive passes that have found the holder failed. */
+  failedMs: z.number().optional(),
   /** On a chain that only counts work: `waitedMs` at the last search, and each vantage's counters. */
   searchedMs: z.number().optional(),
   counts: z.record(z.string(), z.record(z.string(), z.number())).optional(),

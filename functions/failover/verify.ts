@@ -30,6 +30,8 @@ const maxPolls = 60;
 const stalledMs = 10_000;
 /** A client that is still starting gets this many deadlines more: 20 minutes by default. */
 const maxStartDeadlines = 10;
+/** A deadline may be an hour long, and nobody is told to repair a failed holder until Verify ends. */
+const maxFailedMs = 120_000;
 
 /** The holder's guard is a second source, and the only one that knows in which term it signs. */
 const reportsSigning = async (
@@ -188,9 +190,12 @@ export const verify: Task<
   const limitMs = hasMissedDuties
     ? verifyDeadlineMs
     : getVerifyLimitMs(config, getDutyNumbering(config));
+  if (failure === undefined) delete memory.failedMs;
+  else memory.failedMs ??= waitedMs();
   const isOverdue =
+    waitedMs() >= (memory.failedMs ?? Infinity) + maxFailedMs ||
     (memory.searchedMs ?? waitedMs()) >=
-    Math.max(limitMs, (memory.startingMs ?? 0) + verifyDeadlineMs);
+      Math.max(limitMs, (memory.startingMs ?? 0) + verifyDeadlineMs);
   const { above } = searcher;
   // A validator seldom enters the set within minutes, so this is checked less and less often.
   const isIdle =

@@ -4,7 +4,7 @@ import { itemKeys } from '../../../../../adapters/aws/stores/items.ts';
 import { validator } from '../../enrolment.ts';
 import { advance } from '../../unattended.ts';
 import { firstStart, type ClientEvent } from '../events.ts';
-import { isolation } from '../faults.ts';
+import { isolation, lastingFaults } from '../faults.ts';
 import { memberModels, models } from '../models.ts';
 import type { DriverModel } from '../network.ts';
 import { planEvent } from '../plan.ts';
@@ -121,6 +121,18 @@ test('Verify does not wait an hour for a holder that is lost after a term in pla
     lossForGood.begin(holder, deployment);
   });
   expect(missedMs).toBeLessThan(30 * 60_000);
+});
+
+test('Verify does not wait an hour for a silent holder although no other node is ready', async () => {
+  const { missedMs } = await obey(lightning, { setup: 'auto' }, async (operator) => {
+    const { deployment } = operator;
+    const { world, holder } = deployment;
+    lastingFaults.find(({ id }) => id === 'crash-loop')?.begin(holder, deployment);
+    await waitFor(operator, () => world.lease().phase === 'RELEASED');
+    await wait(operator, 5_000);
+    lossForGood.begin(deployment.holder, deployment);
+  });
+  expect(missedMs).toBeLessThan(15 * 60_000);
 });
 
 test('a Solana client that is stopped while it waits for its tower is started', () =>
