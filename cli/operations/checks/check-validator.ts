@@ -309,31 +309,37 @@ const checkReady = (
   );
 };
 
+const diagnoseSilentNode = (
+  reading: ValidatorReading,
+  name: string,
+  report: NodeReport | undefined,
+): NamedDiagnosis[] => {
+  const next = adviseOnSilence(reading, name);
+  const reason = report ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';
+  const unheard = 'Its guard has sent no recent report.';
+  // The status learns of the silence later, and shows that fault until then.
+  const fault = report?.distress ?? (report?.synced === false ? 'its node is not synced' : null);
+  const ready = fault
+    ? diagnose(
+        'unknown',
+        `${unheard} The last one said: ${endWithPeriod(fault)}`,
+        `On ${name}: ${getLogCommand(reading.validator)}`,
+      )
+    : diagnose('unknown', unheard, next);
+  return [
+    ['guard', name, fail(reason, next)],
+    ['ready', name, ready],
+  ];
+};
+
 const checkNode = (
   state: ValidatorState,
   node: NodeConfig,
   reading: ValidatorReading,
 ): NamedDiagnosis[] => {
   const { id, name } = node;
-  const next = adviseOnSilence(reading, name);
   const report = state.reports[id];
-  if (!report || state.silent.includes(id)) {
-    const reason = report ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';
-    const unheard = 'Its guard has sent no recent report.';
-    // The status learns of the silence later, and shows that fault until then.
-    const fault = report?.distress ?? (report?.synced === false ? 'its node is not synced' : null);
-    const ready = fault
-      ? diagnose(
-          'unknown',
-          `${unheard} The last one said: ${endWithPeriod(fault)}`,
-          `On ${name}: ${getLogCommand(reading.validator)}`,
-        )
-      : diagnose('unknown', unheard, next);
-    return [
-      ['guard', name, fail(reason, next)],
-      ['ready', name, ready],
-    ];
-  }
+  if (!report || state.silent.includes(id)) return diagnoseSilentNode(reading, name, report);
   const ready = checkObserved(
     observeFact(state, state.unknown.pendingOrders ? 'pendingOrders' : 'quarantined'),
     `baton status ${reading.validator}`,
