@@ -1,5 +1,6 @@
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { hasDistinctKeys, isStandbySigning } from '../../core/failover/readiness/distinct-keys.ts';
+import { hasDistinctKeys } from '../../core/failover/readiness/distinct-keys.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { readReports } from './reports.ts';
 import type { ReleaseSources } from './sources.ts';
@@ -15,5 +16,5 @@ export const findSigningStandby = async (
   const standbys = config.nodes.filter(({ id }) => id !== holder);
   const ids = standbys.map(({ id }) => id);
   const reports = await readReports(sources, config.id, ids, signal);
-  return standbys.find(({ id }) => isStandbySigning({ [id]: reports[id] }));
+  return standbys.find(({ id }) => reportsDistress(reports[id], 'KeysActive'));
 };
