@@ -7,6 +7,7 @@ import { endWithPeriod, formatDuration, formatList, pluralize } from '../format.
 import {
   formatMachineNames,
   getRetryCommand,
+  getUndoCommand,
   nameList,
   type Drain,
   type DrainEnd,
@@ -107,7 +108,7 @@ const describeReminder = (record: DrainRecord, drain: Drain, nowMs: number): Con
     lines: [
       `${getPrincipalName(drain.by)} drained ${names} ${formatDuration(nowMs - drain.atMs)} ago: ${endWithPeriod(drain.reason)}`,
       'A drained machine is not used as a standby, and Baton raises no alarm about its nodes.',
-      `If the maintenance is over: ${getRetryCommand({ ...drain, machines })} --undo`,
+      `If the maintenance is over: ${getUndoCommand(machines)}`,
     ],
   };
 };

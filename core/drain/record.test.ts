@@ -11,7 +11,7 @@ import {
   endDrain,
   excludeStrictly,
   findDrain,
-  formatMachineArguments,
+  getUndoCommand,
   formatMachineNames,
   getExcludedNodes,
   getRetryCommand,
@@ -157,7 +157,7 @@ test('an ended list is kept for an hour, or for as long as it excludes a machine
 test('a machine with two node ids is named once, in messages and in commands', () => {
   const machines = [onAmber, { id: cedar, name: 'amber' }, onBirch];
   expect(formatMachineNames(machines)).toBe('amber, birch');
-  expect(formatMachineArguments(machines)).toBe('amber birch');
+  expect(getUndoCommand(machines)).toBe('baton drain amber birch --undo');
   expect(getRetryCommand({ kind: 'drain', machines })).toBe('baton drain amber birch');
   const retry = (reason: string) => getRetryCommand({ kind: 'return', machines: [], reason });
   expect(retry('Back home.')).toBe('baton switchover --preferred');

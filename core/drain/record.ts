@@ -183,15 +183,20 @@ export const removeExclusions = (record: DrainRecord, nodes: readonly NodeId[]):
   exclusions: record.exclusions.filter(({ node }) => !nodes.includes(node)),
 });
 
-const listNames = (machines: Drain['machines']): string[] => [
+type NamedMachines = readonly { readonly name: string }[];
+
+const listNames = (machines: NamedMachines): string[] => [
   ...new Set(machines.map(({ name }) => name)),
 ];
 
 export const formatMachineNames = (machines: Drain['machines']): string =>
   formatList(listNames(machines));
 
-export const formatMachineArguments = (machines: Drain['machines']): string =>
-  listNames(machines).join(' ');
+const getDrainCommand = (machines: NamedMachines): string =>
+  `baton drain ${listNames(machines).join(' ')}`;
+
+export const getUndoCommand = (machines: NamedMachines): string =>
+  `${getDrainCommand(machines)} --undo`;
 
 export type ListPurpose = Pick<Drain, 'kind' | 'machines' | 'reason'>;
 
@@ -202,6 +207,6 @@ export const nameList = (list: ListPurpose): string => {
 
 /** The command that plans what is left of a list. */
 export const getRetryCommand = (list: ListPurpose): string => {
-  if (list.kind === 'drain') return `baton drain ${formatMachineArguments(list.machines)}`;
+  if (list.kind === 'drain') return getDrainCommand(list.machines);
   return isUpgradeList(list) ? 'baton upgrade' : 'baton switchover --preferred';
 };

@@ -91,17 +91,19 @@ test.each<[string, Role, string, SnapshotOverrides, boolean]>([
 });
 
 test.each([
-  [[], 'baton switchover hub-1 --to birch'],
-  [[run('one')], null],
-])(
-  'a standby that signs while %j runs is advised no move that would be refused',
-  (running, command) => {
-    const reports = {
-      [amber]: makeReport({ distress: 'SessionKeysMissing: x' }),
-      [birch]: makeReport({ node: birch, signing: false, distress: 'KeysActive: x' }),
-    };
-    const snapshot = makeSnapshot({ reports, running, lease: makeLease({ phase: 'RELEASED' }) });
-    const { remarks } = buildValidatorStatus(snapshot);
-    expect(remarks.find(({ code }) => code === 'StandbySigning')?.command).toBe(command);
-  },
-);
+  [{}, 'baton switchover hub-1 --to birch'],
+  [{ running: [run('one')] }, null],
+  [
+    { drains: { [amber]: 'draining', [birch]: 'draining' } },
+    'baton drain birch --undo && baton switchover hub-1 --to birch',
+  ],
+])('a standby that signs is advised no move that would be refused: %j', (change, command) => {
+  const reports = {
+    [amber]: makeReport({ distress: 'SessionKeysMissing: x' }),
+    [birch]: makeReport({ node: birch, signing: false, distress: 'KeysActive: x' }),
+  };
+  const lease = makeLease({ phase: 'RELEASED' });
+  const snapshot = makeSnapshot({ reports, lease, running: [], ...change });
+  const { remarks } = buildValidatorStatus(snapshot);
+  expect(remarks.find(({ code }) => code === 'StandbySigning')?.command).toBe(command);
+});

@@ -1,6 +1,7 @@
 import type { Remedy } from '../advice.ts';
 import { hasDistressTrait, reportsDistress } from '../compat/legacy-text.ts';
 import type { ValidatorConfig } from '../config/config.ts';
+import { getUndoCommand } from '../drain/record.ts';
 import {
   describeActiveStandby,
   reportsActiveKeys,
@@ -44,7 +45,7 @@ const checkActiveKeys = (
   const found = describeActiveStandby(config, { name, report }, holder);
   if (!lease || isHolder || !found) return null;
   // Baton moves nothing to a drained machine.
-  const undo = drain === null ? '' : `baton drain ${name} --undo && `;
+  const undo = drain === null ? '' : `${getUndoCommand([{ name }])} && `;
   const advice = { ...found, command: found.command && `${undo}${found.command}` };
   const isSigning = reportsDistress(report, 'KeysActive');
   if (isSigning && seemsToHaveKeys(holder)) return { code: 'TwoSignersRisk', ...advice };

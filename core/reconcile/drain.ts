@@ -1,7 +1,12 @@
 import { describePowerCuts, type MoveProgress } from '../drain/moves.ts';
 import type { DrainObstacle } from '../drain/obstacles.ts';
 import { getDrainProgress, type DrainFacts, type DrainProgress } from '../drain/progress.ts';
-import { formatMachineNames, getRetryCommand, type DrainEnd } from '../drain/record.ts';
+import {
+  formatMachineNames,
+  getRetryCommand,
+  getUndoCommand,
+  type DrainEnd,
+} from '../drain/record.ts';
 import { truncateText, type Attempt } from '../failover/attempts.ts';
 import type { Frozen } from '../failover/limits/breaker.ts';
 import type { Pause } from '../failover/limits/pause.ts';
@@ -228,7 +233,7 @@ const decideSafety = (observed: ObservedDrain, progress: DrainProgress): DrainSt
   return toEnd(observed, progress, {
     state: 'safe',
     message: `Baton moves no key to ${formatMachineNames(drain.machines)} until the drain is undone.`,
-    next: `${getRetryCommand(drain)} --undo`,
+    next: getUndoCommand(drain.machines),
   });
 };
 

@@ -6,10 +6,10 @@ import {
 } from '../drain/obstacles.ts';
 import type { DrainProgress, DrainState } from '../drain/progress.ts';
 import {
-  formatMachineArguments,
   formatMachineNames,
   getExcludedNodes,
   getRetryCommand,
+  getUndoCommand,
   nameList,
   type ListPurpose,
   type Drain,
@@ -56,9 +56,6 @@ export interface MoveCounts {
 /** Such as `amber is` or `amber, birch are`. */
 export const formatMachinesAre = (machines: Drain['machines']): string =>
   `${formatMachineNames(machines)} ${new Set(machines.map(({ name }) => name)).size > 1 ? 'are' : 'is'}`;
-
-export const getUndoCommand = (machines: Drain['machines']): string =>
-  `baton drain ${formatMachineArguments(machines)} --undo`;
 
 /** Such as `drain of amber`. */
 export const describeOrigin = (drain: Pick<Drain, 'by' | 'atMs' | 'reason'>): string =>

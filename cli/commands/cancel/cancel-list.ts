@@ -1,6 +1,6 @@
-import { getRetryCommand, nameList } from '../../../core/drain/record.ts';
+import { getRetryCommand, getUndoCommand, nameList } from '../../../core/drain/record.ts';
 import type { BatchId } from '../../../core/safety/ids.ts';
-import { formatMachinesAre, getUndoCommand } from '../../../core/view/drains.ts';
+import { formatMachinesAre } from '../../../core/view/drains.ts';
 import { endWithPeriod, formatList } from '../../../core/format.ts';
 import { withBatchedReads } from '../../operations/batched-reads.ts';
 import type { Context } from '../../operations/context.ts';

@@ -1,10 +1,11 @@
 import {
   getRetryCommand,
+  getUndoCommand,
   listDrainedMachines,
   type DrainedMachine,
   type DrainRecord,
 } from '../../../core/drain/record.ts';
-import { describeOrigin, getUndoCommand } from '../../../core/view/drains.ts';
+import { describeOrigin } from '../../../core/view/drains.ts';
 import { endWithPeriod } from '../../../core/format.ts';
 import type { ValidatorReading } from './check-validator.ts';
 import { diagnoseUnobserved, type Finding } from './finding.ts';
@@ -47,7 +48,7 @@ const listDrainedNodes = (reading: Reading, drained: readonly DrainedMachine[]):
       node: name,
       state: 'warn',
       sentence: `${describeEffect(isHolder, isLastStandby)} ${endWithPeriod(describeOrigin(machine.drain))}`,
-      next: isHolder ? getRetryCommand(machine.drain) : getUndoCommand([{ id, name }]),
+      next: isHolder ? getRetryCommand(machine.drain) : getUndoCommand([{ name }]),
     };
     return [{ finding, isHolder }];
   });

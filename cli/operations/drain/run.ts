@@ -2,7 +2,7 @@ import { parseFailedMove } from '../../../core/compat/legacy-text.ts';
 import { nodeName } from '../../../core/config/config.ts';
 import { describePowerCuts } from '../../../core/drain/moves.ts';
 import type { DrainProgress } from '../../../core/drain/progress.ts';
-import { formatMachineNames, nameList } from '../../../core/drain/record.ts';
+import { formatMachineNames, getUndoCommand, nameList } from '../../../core/drain/record.ts';
 import { getDecisionCommands } from '../../../core/approvals/decision.ts';
 import type { BatchId } from '../../../core/safety/ids.ts';
 import {
@@ -11,7 +11,6 @@ import {
   describeRunning,
   formatMachinesAre,
   formatMoved,
-  getUndoCommand,
   splitObstacles,
 } from '../../../core/view/drains.ts';
 import { endWithPeriod, formatNext, pluralize } from '../../../core/format.ts';
