@@ -153,7 +153,9 @@ export class ProviderSwitch implements PowerSwitch<ProviderPower> {
     const mayInterrupt = target === 'off' || api.startInterrupts;
     const withdraw = mayInterrupt ? await announce?.(true) : undefined;
     const id = randomHex(idBytes);
-    const dueMs = clock.epochMs() + orderTimesMs[power.kind];
+    // A repeated start would stop a server that has started, so it also waits out a stale state.
+    const periods = target === 'on' && api.startInterrupts ? 2 : 1;
+    const dueMs = clock.epochMs() + periods * orderTimesMs[power.kind];
     const claim = (record: ServerRecord): ServerRecord | null =>
       record.read.id === seen.read.id && mayOrder(record, target)
         ? { ...record, order: { id, target, dueMs, guards: [...guards], status: 'sent' } }

@@ -16,7 +16,7 @@ export type PowerState = z.infer<typeof powerState>;
 const order = z.object({
   id: z.string(),
   target: powerState,
-  /** Until then it may still take effect, even if no response came. */
+  /** Until then its effect may still appear, even if no response came. */
   dueMs: z.number(),
   /** What was read before the server was seen on. */
   guards: z.array(

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { itemKeys } from '../../../../adapters/aws/stores/items.ts';
+import { orderTimesMs } from '../../../../core/failover/fencing/power-order.ts';
 import { validatorId } from '../../../../core/safety/ids.ts';
 import { amber, birch, robin, v } from '../../../support/core.ts';
 import { makeProviderPower, type ProviderKind } from '../../../support/power/providers.ts';
@@ -171,6 +172,20 @@ describe('a state that is shown late', () => {
     finish(world);
     expect([world.lease().holder, server.isOn]).toEqual([birch, false]);
   });
+
+  test.each(['ovh', 'hetzner-robot'] as const)(
+    'does not make Baton start a server twice, which would stop it at %s',
+    async (kind) => {
+      const { world, server } = await start(kind, { policy: { powerOn: true } });
+      server.delaysMs = { off: 20_000, on: orderTimesMs[kind] - 10_000 };
+      server.lagMs = 130_000;
+      world.injectFault(amber, 'cutAws', 1e9);
+      world.injectFault(amber, 'cutChain', 1e9);
+      await advance(world, 1_200_000);
+      finish(world);
+      expect([server.orders, server.isOn]).toEqual([['off', 'on'], true]);
+    },
+  );
 
   test('fails the confirmation of the switch', async () => {
     const { world, standby } = await start('latitude');
