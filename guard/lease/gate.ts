@@ -16,6 +16,9 @@ export class Gate {
   #phase: GatePhase = 'closed';
   #isActivated = false;
   #isStartReserved = false;
+  #isStartingClient = false;
+  /** Null until this guard has set or lifted the lock. */
+  #isStartLocked: boolean | null = null;
   #hasStartedClient = false;
   /** What the next guard may adopt. */
   #signing: SigningClient | null = null;
@@ -46,7 +49,7 @@ export class Gate {
   /** From an activation to its demotion, a new run would find the old key and watermark. */
   #lockStart(isActivated: boolean): void {
     this.#isActivated = isActivated;
-    this.#options.setStartLock?.(this.#isStartLocked);
+    this.updateStartLock();
   }
 
   get #runsOnce(): boolean {
@@ -54,25 +57,32 @@ export class Gate {
     return runsOnce;
   }
 
-  get #isStartLocked(): boolean {
-    return this.#runsOnce && (this.#isActivated || this.#isStartReserved);
+  /** Call it whenever the driver may have learned more about its client. */
+  updateStartLock(): void {
+    const isReserved =
+      this.#isActivated || this.#isStartReserved || this.#driver.signsOnStart === true;
+    const isLocked = this.#runsOnce && isReserved && !this.#isStartingClient;
+    if (isLocked === this.#isStartLocked) return;
+    this.#options.setStartLock?.(isLocked);
+    this.#isStartLocked = isLocked;
   }
 
   /** Keeps the start lock between two activations too. */
   reserveStart(isReserved: boolean): void {
-    const wasLocked = this.#isStartLocked;
     this.#isStartReserved = isReserved;
-    if (wasLocked !== this.#isStartLocked) this.#options.setStartLock?.(!wasLocked);
+    this.updateStartLock();
   }
 
   /** Lifts the start lock for a start that the driver has ordered. */
   async startClient(start: () => Promise<boolean>): Promise<boolean> {
     this.#hasStartedClient = true;
-    this.#options.setStartLock?.(false);
+    this.#isStartingClient = true;
     try {
+      this.updateStartLock();
       return await start();
     } finally {
-      this.#options.setStartLock?.(this.#isStartLocked);
+      this.#isStartingClient = false;
+      this.updateStartLock();
     }
   }
 

@@ -19,7 +19,7 @@ const plannedRestart: DistressCode = 'PlannedRestart';
 
 interface ReconcilerOptions extends Pick<GuardOptions, 'config' | 'clock' | 'log'> {
   readonly driver: Driver;
-  readonly gate: Pick<Gate, 'phase'>;
+  readonly gate: Pick<Gate, 'phase' | 'updateStartLock'>;
   readonly getRights: () => Pick<GuardSituation, 'holdsTerm' | 'mustRelinquish'>;
   /** Only an operator may start the client now. */
   readonly awaitsOperator: () => boolean;
@@ -91,6 +91,7 @@ export class Reconciler {
     const { driver, gate, config, getRights } = this.#options;
     const actionsEnded = this.#actionsEnded;
     const health = await driver.health(gate.phase === 'open', timeout);
+    gate.updateStartLock();
     if (this.#action === null && actionsEnded === this.#actionsEnded) {
       this.#observed = health;
       if (health.distress?.code !== plannedRestart) this.#countCrash(health);

@@ -85,6 +85,8 @@ export interface Driver extends Partial<ClientTraits> {
   readonly keyMode?: KeyMode;
   /** Each run of the client needs its own activation. Default: true in key mode `cold`. */
   readonly runsOnce?: boolean;
+  /** The client would sign from its start even without an activation, so only the guard starts it. */
+  readonly signsOnStart?: boolean;
   /**
    * After a demotion: the run that may have had the key, and must not get it again. Null if there is
    * none, and undefined if that is unknown.

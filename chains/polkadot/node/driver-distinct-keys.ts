@@ -75,6 +75,11 @@ export class DistinctKeysDriver implements Driver {
     return this.#active?.run ?? null;
   }
 
+  /** The guard stops a node that somebody else has started, but that can be after its first vote. */
+  get signsOnStart(): boolean {
+    return this.#keys.hasRegisteredKeys;
+  }
+
   inherit(client: InheritedClient): void {
     if (client.kind === 'signing') this.#onActivated(client.run);
   }

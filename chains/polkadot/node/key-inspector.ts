@@ -29,6 +29,7 @@ export class KeyInspector {
   readonly #call: RpcCall;
   readonly #readers: Readonly<Record<'node' | 'witness', StashKeysReader>>;
   #witnessed: { readonly atMs: MonotonicMs; readonly keys: StashKeys | null } | null = null;
+  #lastStanding: Standing | null = null;
 
   constructor(options: InspectorOptions) {
     const { paths, clock, call = callRpc } = options;
@@ -59,7 +60,7 @@ export class KeyInspector {
       const owned = await fetchOwned(this.#call, { url, keys }, signal);
       this.record.onAnswer(chain, owned, isHolder());
       const distress = explainKeys(chain, owned, isHolder());
-      return { standing: this.record.getStanding(chain), distress, hasAnswered: true };
+      return { standing: this.#getStanding(chain), distress, hasAnswered: true };
     } catch (error) {
       const standing = await this.recall(signal);
       return { standing, distress: explainUnreadable(error), hasAnswered: false };
@@ -68,7 +69,17 @@ export class KeyInspector {
 
   /** For a node that cannot be asked. Never rejects. */
   async recall(signal: AbortSignal): Promise<Standing> {
-    return this.record.getStanding(await this.#readWitness(signal));
+    return this.#getStanding(await this.#readWitness(signal));
+  }
+
+  #getStanding(chain: StashKeys | null): Standing {
+    this.#lastStanding = this.record.getStanding(chain);
+    return this.#lastStanding;
+  }
+
+  /** According to the record. False if that cannot tell, because an operator then decides. */
+  get hasRegisteredKeys(): boolean {
+    return this.record.ownNames.length > 0 && this.#lastStanding !== 'unknown';
   }
 
   /** Null if the endpoint lags, and so may show retired keys. */
