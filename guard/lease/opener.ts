@@ -58,12 +58,13 @@ export class Opener {
     const backoff = guard.getBackoff();
     const { reporter } = options;
     const isCold = driver.keyMode === 'cold';
+    let isReopening = false;
     try {
       const { declaration, startingWatermark, restart } = await checkOpening(options, driver, {
         term,
         lease,
       });
-      const isReopening = reporter.lastReport?.armedTerm === term && this.#declaredTerm !== term;
+      isReopening = reporter.lastReport?.armedTerm === term && this.#declaredTerm !== term;
       const isResumed = isReopening || restart !== null;
       if (!isResumed) this.#declaredTerm = term;
       const keptKey = guard.keptKey.copy(term);
@@ -99,8 +100,11 @@ export class Opener {
       await guard.tryReport();
     } catch (error) {
       guard.dropTerm(term);
+      // A new guard has not seen the crash that the previous one was recovering from.
+      const isRestart =
+        backoff.isDown || (isReopening && lease.phase === 'HELD' && gate.hasStartedClient);
       // A failed restart is reported only during this term. After a failover, quarantine decides.
-      if (isCold && backoff.isDown && !(error instanceof NotReadyError)) {
+      if (isCold && isRestart && !(error instanceof NotReadyError)) {
         backoff.onFailedStart((error as Error).message);
       } else {
         const isRechecked = gate.phase !== 'closed' && driver.keyMode === 'hot';
