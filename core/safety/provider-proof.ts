@@ -47,7 +47,7 @@ export interface ProviderFacts {
   readonly report: NodeReport | undefined;
   /** The guard of `report` started so recently that `reading` may show the time before. */
   readonly mayPredateGuard: boolean;
-  /** False only if Watch's latest view of the chain has no signature. */
+  /** False only if Watch's latest view of the chain has no signature that can be the holder's. */
   readonly maySign: boolean;
   readonly waitedMs: number;
   readonly atMs: number;

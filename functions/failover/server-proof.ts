@@ -8,6 +8,7 @@ import { getHeartbeat, guardSilenceMs, proveServerOff } from '../../core/safety/
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { readVerdict } from '../queries/reading.ts';
+import { findSigningStandby } from '../queries/signing-standby.ts';
 import { readGuardAgeMs } from './guard-start.ts';
 import { noProof, type ProofSearch } from './proof-search.ts';
 
@@ -36,6 +37,14 @@ const readIsSigning = async ({ deps, lease, signal }: ProofSearch): Promise<bool
   return latest?.includes('signing') === true;
 };
 
+/** A standby with distinct keys signs before it gets the lease, and the lease gives it no key. */
+const readHolderMaySign = async (search: ProofSearch): Promise<boolean> => {
+  const { deps, config, lease, signal } = search;
+  return (
+    (await readIsSigning(search)) && !(await findSigningStandby(deps, config, lease.holder, signal))
+  );
+};
+
 /** Stored, so that a later silence cannot make a false "off" count for any term or validator. */
 const overrule = ({ order, ...rest }: ServerRecord): ServerRecord | null =>
   order?.target === 'off' ? { ...rest, order: { ...order, status: 'overruled' } } : null;
@@ -61,7 +70,7 @@ export const readServerProof = async (
   }
   const [report, isSigning] = await Promise.all([
     deps.records.readReport(lease.validator, lease.holder, signal),
-    readIsSigning(search),
+    readHolderMaySign(search),
   ]);
   // A provider is assumed to show every change within the time that it may need for an order.
   const guardAgeMs = report ? await readGuardAgeMs(deps, report, signal) : 0;

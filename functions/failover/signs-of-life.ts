@@ -12,6 +12,7 @@ import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { stopsWithoutTable } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
+import { findSigningStandby } from '../queries/signing-standby.ts';
 import type { ProofSearch } from './proof-search.ts';
 
 /** Collects what shows whether the holder's machine is alive, for `decidePowerCut`. */
@@ -81,14 +82,17 @@ const readAgentLife = async (search: ProofSearch): Promise<AgentLife> => {
  * has seen it miss a duty. Only an operator's failover, or Watch's verdict, is worth its power.
  */
 const keepsSigning = async (search: ProofSearch): Promise<boolean> => {
-  const { deps, lease, report, plan, signal } = search;
+  const { deps, config, lease, report, plan, signal } = search;
   const isUrgent = plan === undefined || (plan.kind === 'failover' && plan.resumes === undefined);
   if (isUrgent || report === undefined || report.floor >= lease.term) return false;
   if (!report.signing || stopsWithoutTable(report)) return false;
   const watched = await deps.records
     .readWatch(lease.validator, homeVantage, signal)
     .catch(logAndReturn('Reading the verdict', undefined));
-  return watched?.state !== 'failing';
+  const standby = await findSigningStandby(deps, config, lease.holder, signal).catch(
+    logAndReturn('Reading the reports of the standbys', undefined),
+  );
+  return watched?.state !== 'failing' && !standby;
 };
 
 export const readSignsOfLife = async (search: ProofSearch): Promise<CutInput> => {
