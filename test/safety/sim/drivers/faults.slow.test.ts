@@ -74,6 +74,79 @@ test("a restart that a cut-off guard's own stop cancels does not keep the client
   expect(findings).toEqual([]);
 });
 
+test.each(['polkadot-distinct-keys', 'polkadot-insert-key'] as const)(
+  'a crashed node that is started by hand, under a new guard without AWS, does not vote twice: %s',
+  async (name) => {
+    const event: ClientEvent = {
+      id: 'early-start',
+      title: 'The start comes while the new guard waits for its first response',
+      begin: (machine, deployment) => {
+        const { world, model, nowMs } = deployment;
+        const nextVoteMs = 2 * model.tickMs - (nowMs % model.tickMs);
+        world.injectFault(machine.id, 'cutAwsOut', 60_000);
+        deployment.after(nextVoteMs - 3_000, () => machine.systemd.kill());
+        deployment.after(nextVoteMs - 2_000, () => machine.restartGuard());
+        deployment.after(nextVoteMs - 500, () => deployment.startByHand(machine, 'start'));
+        deployment.after(60_000);
+      },
+    };
+    const steps = [{ event, target: 'holder', afterMs: 0 }] as const;
+    expect(await run(name, [...steps], { setup: 'unanswered' })).toMatchObject({ findings: [] });
+  },
+);
+
+test('a holder whose guard restarts during a crash loop becomes a standby again', async () => {
+  const event: ClientEvent = {
+    id: 'restart-in-loop',
+    title: 'The new guard sees the client crash only while it loads',
+    begin: (machine, deployment) => {
+      machine.process.end('crash', 1);
+      deployment.after(5_000, () => machine.killGuard());
+      for (let afterMs = 1_000; afterMs < 180_000; afterMs += 1_000) {
+        deployment.after(afterMs, () => {
+          if (machine.process.stage === 'down') return;
+          deployment.extraStarts += 1;
+          machine.process.end('crash', 1);
+        });
+      }
+    },
+  };
+  const pace = { loadMs: 5_000, replayMs: 0, stopMs: 100, adminMs: 10 };
+  const steps = [{ event, target: 'holder', afterMs: 0 }] as const;
+  expect(await run('ethereum-keymanager', [...steps], { pace })).toMatchObject({
+    findings: [],
+    proofs: ['relinquished'],
+  });
+});
+
+describe('while a standby signs with distinct keys', () => {
+  const loseHolder = (changes: Partial<Plan>): Promise<DriverOutcome> =>
+    run('polkadot-distinct-keys', [step('machine-lost')], { setup: 'approve', ...changes });
+
+  test.each(providerKinds)('%s can prove that a lost holder is off', async (hosting) => {
+    expect(await loseHolder({ hosting })).toMatchObject({ findings: [], proofs: ['powered-off'] });
+  });
+
+  test('a lost holder without a proof does not get the lease back', async () => {
+    const event: ClientEvent = {
+      id: 'wait',
+      title: 'The switch fails, the attestation expires, and Watch tries again',
+      begin: (_, deployment) => {
+        for (const server of deployment.hosting.servers) server.fault = 'ignores';
+        deployment.after(3_000_000);
+      },
+    };
+    const steps = [step('machine-lost'), { event, target: 'standby', afterMs: 0 }] as const;
+    const { lines } = await run('polkadot-distinct-keys', [...steps], {
+      setup: 'approve',
+      hosting: 'latitude',
+    });
+    const terms = lines.flatMap((line) => /Lease: term \d+ (\w+)/.exec(line)?.[1] ?? []);
+    expect(terms.length).toBeGreaterThan(1);
+    expect(new Set(terms)).toEqual(new Set(['FENCING']));
+  });
+});
+
 test('a server that a slow order cuts in quarantine, after its units have started, gets its power back', async () => {
   const event: ClientEvent = {
     id: 'late-cut',

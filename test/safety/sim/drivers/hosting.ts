@@ -1,4 +1,5 @@
 import type { FakeProvider, ProviderKind } from '../../../support/power/providers.ts';
+import type { RentedServer } from '../../../support/power/rented-server.ts';
 import type { Machine } from '../node/machine.ts';
 import { rentServers } from '../rented.ts';
 import type { World } from '../world.ts';
@@ -29,9 +30,13 @@ export class Hosting {
     }
   }
 
+  get servers(): readonly RentedServer[] {
+    return this.#provider?.servers ?? [];
+  }
+
   /** An operator uses the provider's panel, or the switch at the rack. */
   setPower(machine: Machine, isOn: boolean): void {
-    const server = this.#provider?.servers[this.#world.nodes.indexOf(machine)];
+    const server = this.servers[this.#world.nodes.indexOf(machine)];
     if (server) {
       if (server.isOn !== isOn) server.setPower(isOn);
     } else if (isOn) machine.boot();
