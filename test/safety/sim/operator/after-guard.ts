@@ -60,7 +60,8 @@ export class AfterGuard {
     systemd.stop();
     this.wipeKey();
     after(killMs, () => {
-      if (!systemd.isActive) systemd.kill();
+      // The script ends before the next guard can start another run.
+      if (systemd.isStopping) systemd.kill();
     });
   }
 }

@@ -144,8 +144,7 @@ export class MachineSystemd {
       onExit(0);
       return { pid, signal: ignore };
     }
-    const isStopping = (): boolean => this.#service.activeState === 'deactivating';
-    main.start((status) => onExit(status ?? (isStopping() ? 0 : 1)), onReady);
+    main.start((status) => onExit(status ?? (this.isStopping ? 0 : 1)), onReady);
     return { pid, signal: (name) => main.signal(name) };
   }
 
@@ -155,6 +154,10 @@ export class MachineSystemd {
 
   get isActive(): boolean {
     return this.#service.activeState === 'active';
+  }
+
+  get isStopping(): boolean {
+    return this.#service.activeState === 'deactivating';
   }
 
   get hasStopJob(): boolean {
