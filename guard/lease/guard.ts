@@ -1,4 +1,4 @@
-import type { Distress } from '../../core/guard/distress.ts';
+import { starting, type Distress } from '../../core/guard/distress.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { stoppedByOperator } from '../../chains/shared/node/unit-monitor.ts';
 import type { Driver, SigningClient } from '../../chains/interface/node/driver.ts';
@@ -392,11 +392,22 @@ export class Guard {
     }
   }
 
+  /**
+   * In a settled term Watch takes a closed gate for a failure, and the last health check may be older
+   * than the stop of the client.
+   */
+  #explainRestart(): Distress | null {
+    const isSettled = this.#pacer.lease?.phase === 'HELD' && this.#hold.term !== null;
+    if (!isSettled || this.#driver.keyMode !== 'cold' || this.#gate.phase === 'open') return null;
+    return starting(this.#options.config.unit, 'its guard is about to give it the key.');
+  }
+
   async #report(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
     const { reporter } = this.#options;
     const ceiling = this.#driver.declare?.(reporter.lease?.releasedTerm);
     const signing = this.#gate.phase === 'open' && this.#maySignNow();
     const floor = this.#hold.highestTermSeen;
+    reporter.closedReason = this.#explainRestart();
     try {
       await reporter.write({ ...changes, ...ceiling?.reportFields, floor, signing }, signal);
     } finally {

@@ -136,6 +136,8 @@ export class Reporter {
   health: Health = { synced: false, height: null, distress: null };
   /** The guard's own refusal to open the gate. It is cleared when the gate next opens. */
   distress: Distress | null = null;
+  /** Why the gate is closed. It is reported only if nothing else explains that. */
+  closedReason: Distress | null = null;
   /** The last lease read, which may prove that an earlier term of this node is over. */
   lease: Lease | undefined;
 
@@ -481,7 +483,7 @@ export class Reporter {
       synced: this.health.synced,
       height: this.health.height,
       build: appendProtocols(config.build, this.#digest, this.#options.follower),
-      ...toDistressFields(this.#distress()),
+      ...toDistressFields(this.#distress() ?? (changes.signing ? null : this.closedReason)),
       diskFreeBytes: diskFreeBytes(),
     };
   }
