@@ -25,6 +25,8 @@ export const attempt = z.object({
   planned: z.boolean().optional(),
   /** The holder, if its guard reported an interruption when Watch started the execution. */
   interrupted: nodeId.optional(),
+  /** The holder's report as Assess read it, after it had woken the guards. */
+  holderReport: z.object({ sequence: z.number(), readMs: z.number() }).optional(),
   /** Absent if Assess made no plan. */
   move: z
     .object({

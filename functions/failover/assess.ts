@@ -137,10 +137,12 @@ export const assess: Task<typeof contract, AssessDeps> = async (input, deps, sig
     ...(state.frozen && { fencesOnly: true }),
     ...(unsettled && { unsettled }),
   };
+  const sequence = state.reports[plan.holder]?.sequence;
   const attempt = {
     ...createAttempt(input, startedMs),
     ...(plan.kind === 'switchover' && { planned: true }),
     ...(input.interrupted && { interrupted: input.interrupted }),
+    ...(sequence !== undefined && { holderReport: { sequence, readMs: deps.clock.epochMs() } }),
     move,
   };
   const [missed] = await Promise.all([

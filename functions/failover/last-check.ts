@@ -191,12 +191,15 @@ const checkPlannedMove = async (
   await requireStartingWatermark(deps, { config, lease, head, candidate }, signal);
 };
 
-/** Repeats the probe and the standby's check of Assess, which are as old as the approval request. */
+/**
+ * Repeats the probe and the standby's check of Assess, which are as old as the approval request.
+ * @returns whether the validator signs.
+ */
 const checkApprovedFailover = async (
   deps: LastCheckDeps,
   move: Move,
   signal: AbortSignal,
-): Promise<void> => {
+): Promise<boolean> => {
   const { config, plan, lease } = move;
   const nodes = [plan.holder, plan.candidate];
   const [before, watchRecord, outage] = await Promise.all([
@@ -244,11 +247,12 @@ const checkApprovedFailover = async (
     { ...move, silent, obstacle },
     signal,
   );
-  if (hasOverride(plan, 'vantages') && verdict.head !== null) return;
+  const acceptsView = hasOverride(plan, 'vantages') && verdict.head !== null;
   // A guard that reports its node down can hand over the last duty, which needs no estimate.
-  if (head === null && !reportsFailure(reports[plan.holder])) {
+  if (!acceptsView && head === null && !reportsFailure(reports[plan.holder])) {
     throw refuseWithoutHead(config);
   }
+  return verdict.state === 'healthy';
 };
 
 export interface LastCheckInput extends Move {
@@ -262,6 +266,7 @@ export interface LastCheckInput extends Move {
 
 /**
  * Throws if the move should not begin. The state machine ends such a move as `Refused`.
+ * @returns whether it has probed the chain and seen the validator sign.
  * @throws BatonError CandidateNotReady, WatermarkUnknown, EvidenceImpossible, KeyMissing,
  * KeyServiceFailed, Recovered, Unobservable or ChainHalted.
  */
@@ -269,23 +274,25 @@ export const runLastCheck = async (
   deps: LastCheckDeps,
   input: LastCheckInput,
   signal: AbortSignal,
-): Promise<void> => {
+): Promise<boolean> => {
   const { config, plan, lease } = input;
-  if (!wouldStopHolder(plan, lease)) return;
+  if (!wouldStopHolder(plan, lease)) return false;
   try {
     requireNoOwnKey(input, 'CandidateNotReady');
     await requireActiveKeys(deps, input, signal);
     const scope = getLastCheckScope(plan, lease);
-    if (scope === 'none') return;
+    if (scope === 'none') return false;
     const refusal = checkReleaseFailure(plan, scope, input.releaseFailure);
     if (refusal) throw refusal;
+    let isSigning = false;
     if (scope === 'planned') await checkPlannedMove(deps, input, signal);
-    else if (input.hasWaited) await checkApprovedFailover(deps, input, signal);
+    else if (input.hasWaited) isSigning = await checkApprovedFailover(deps, input, signal);
     if (isInPlace(plan)) await requirePassedTrial(deps, input, signal);
+    return isSigning;
   } catch (error) {
     if (!(error instanceof BatonError) || error.code === 'LeaseUnreachable') throw error;
     // A duplicate of this invocation may have taken the term, and so caused what the check saw.
-    if (!wouldStopHolder(plan, await deps.lease.read(config.id, signal))) return;
+    if (!wouldStopHolder(plan, await deps.lease.read(config.id, signal))) return false;
     const start = { config, execution: plan.execution, cause: plan.cause };
     await releaseLimitSlot(
       deps,

@@ -5,6 +5,7 @@ import type { Plan } from '../../core/failover/plan.ts';
 import { findHolderFault } from '../../core/failover/fencing/quarantine.ts';
 import { nextTerm } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import { guardSilenceMs } from '../../core/safety/provider-proof.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { isSameReport } from '../../core/watch/holder-health.ts';
@@ -24,10 +25,12 @@ export const recordFault = async (
     readonly plan: Plan;
     readonly lease: Lease;
     readonly reports: readonly (NodeReport | undefined)[];
+    /** The last check has seen it sign. */
+    readonly isSigning: boolean;
   },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { config, plan, lease, reports } = move;
+  const { config, plan, lease, reports, isSigning } = move;
   if (lease.term !== plan.term || lease.phase !== plan.phase) return;
   const report = reports.find((candidate) => candidate?.node === plan.holder);
   const withTimeout = (): AbortSignal => AbortSignal.any([signal, clock.timeout(timeoutMs)]);
@@ -43,11 +46,17 @@ export const recordFault = async (
       : undefined,
   ]);
   const attempt = attempts?.find(({ execution }) => execution === plan.execution);
+  const assessed = attempt?.holderReport;
+  // Watch notes a silence only in a fast probe, which a fault of AWS can prevent.
+  const isSilentSinceAssess =
+    assessed !== undefined &&
+    assessed.sequence === report?.sequence &&
+    clock.epochMs() - assessed.readMs > guardSilenceMs;
   const fault = findHolderFault(plan, {
     report,
     runsOnlyWithKey,
-    isSilent: isSameReport(silence, report),
-    wasInterrupted: attempt?.interrupted === plan.holder,
+    isSilent: isSameReport(silence, report) || isSilentSinceAssess,
+    mayHaveRecovered: isSigning || attempt?.interrupted === plan.holder,
   });
   if (fault === null) return;
   await records

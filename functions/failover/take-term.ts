@@ -186,7 +186,7 @@ export const takeTerm: Task<
   if (quiet.later) return { state: 'later', ...quiet.later };
 
   const hasWaited = approvalId !== null;
-  await runLastCheck(
+  const isSigning = await runLastCheck(
     deps,
     { config, plan, lease, reports, hasWaited, silent, releaseFailure },
     signal,
@@ -199,7 +199,7 @@ export const takeTerm: Task<
   await reservePlace(deps, { config, plan, lease }, signal);
   const [{ validator, term, claim, holder, candidate }] = await Promise.all([
     deps.lease.mustWrite(write, signal),
-    recordFault(deps, { config, plan, lease, reports }, signal),
+    recordFault(deps, { config, plan, lease, reports, isSigning }, signal),
   ]);
   await recordApprovedTerm(deps, { config, plan, lease, term, record, approval }, signal);
 

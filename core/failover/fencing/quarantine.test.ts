@@ -36,7 +36,7 @@ describe("the holder's fault", () => {
   ) =>
     findHolderFault(
       { ...failover, ...plan },
-      { report: makeReport(report), runsOnlyWithKey, isSilent, wasInterrupted: false },
+      { report: makeReport(report), runsOnlyWithKey, isSilent, mayHaveRecovered: false },
     );
 
   test.each([

@@ -66,7 +66,7 @@ export type QuarantineNotes = z.infer<typeof quarantineNotes>;
 /**
  * Classifies the failure of the holder that a plan replaces, or returns null if it has not failed.
  * @param holder `runsOnlyWithKey`: see the field of the same name in chains/interface/chain.ts. `isSilent`:
- * Watch has found that its guard stopped reporting.
+ * its guard has stopped reporting.
  */
 export const findHolderFault = (
   plan: Pick<Plan, 'kind' | 'cause' | 'phase' | 'holder' | 'candidate'>,
@@ -74,11 +74,11 @@ export const findHolderFault = (
     readonly report: NodeReport | undefined;
     readonly runsOnlyWithKey: boolean;
     readonly isSilent: boolean;
-    /** Its guard reported an interruption when Watch started this failover. */
-    readonly wasInterrupted: boolean;
+    /** Its guard reported only an interruption when this failover began, or it signs again. */
+    readonly mayHaveRecovered: boolean;
   },
 ): Omit<HolderFault, 'term'> | null => {
-  const { report, runsOnlyWithKey, isSilent, wasInterrupted } = holder;
+  const { report, runsOnlyWithKey, isSilent, mayHaveRecovered } = holder;
   // Once the fence has begun, the report describes a standby, and the fault is already recorded.
   const isFenced = plan.phase === 'FENCING' || plan.phase === 'FENCED';
   if (!report || isFenced || plan.candidate === plan.holder) return null;
@@ -99,7 +99,7 @@ export const findHolderFault = (
     return { kind: isExplained && !runsOnlyWithKey ? 'visible' : 'unexplained', message };
   }
   // A guard that is restarting a broken daemon has not reported the failure yet.
-  const hasRecovered = report.signing && wasInterrupted;
+  const hasRecovered = report.signing && mayHaveRecovered;
   const kind = runsOnlyWithKey && !hasRecovered ? 'unexplained' : 'visible';
   return { kind, message: 'it stopped signing' };
 };

@@ -192,6 +192,17 @@ test('a new holder that loses its power, and returns in time to relinquish, need
   });
 });
 
+test.each([
+  ['systemd', 270_109_180, 'it signs again after an outage of the table'],
+  ['lightning', 270_109_039, 'its guard is slow to open a new term'],
+  ['lightning', 270_109_071, 'Watch has missed the silence of its guard'],
+] as const)('a daemon that has not failed needs no readmission: %s, %i, %s', async (name, seed) => {
+  expect(await simulateDriver(drawPlan(models[name], seed))).toMatchObject({
+    findings: [],
+    exemption: null,
+  });
+});
+
 test('a daemon that keeps crashing between two duties awaits its readmission', async () => {
   expect(await simulateDriver(drawBasePlan(models.lightning, 270_104_088))).toMatchObject({
     findings: [],
