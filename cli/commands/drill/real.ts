@@ -1,6 +1,7 @@
 import { withRetries } from '../../../adapters/aws/poll.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { dayWindow, findOpenWindow } from '../../../core/config/daily-window.ts';
+import { getUndoCommand } from '../../../core/drain/record.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { drillName } from '../../../core/failover/execution-names.ts';
 import { getActivePause } from '../../../core/failover/limits/pause.ts';
@@ -136,7 +137,7 @@ const requireMachinesAvailable = async (
   if (facts.drains?.[lease.holder]) {
     throw refused(
       `${nodeLabel(config, lease.holder)} is drained, so ${config.id} could not come back`,
-      `baton drain ${lease.holder} --undo`,
+      getUndoCommand([{ name: lease.holder }]),
     );
   }
   const targets = (to === undefined ? listStandbyIds(config, lease) : [to]).map((node) => ({
