@@ -40,9 +40,7 @@ const readIsSigning = async ({ deps, lease, signal }: ProofSearch): Promise<bool
 /** A standby with distinct keys signs before it gets the lease, and the lease gives it no key. */
 const readHolderMaySign = async (search: ProofSearch): Promise<boolean> => {
   const { deps, config, lease, signal } = search;
-  return (
-    (await readIsSigning(search)) && !(await findSigningStandby(deps, config, lease.holder, signal))
-  );
+  return (await readIsSigning(search)) && !(await findSigningStandby(deps, config, lease, signal));
 };
 
 /** Stored, so that a later silence cannot make a false "off" count for any term or validator. */

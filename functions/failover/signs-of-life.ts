@@ -89,10 +89,11 @@ const keepsSigning = async (search: ProofSearch): Promise<boolean> => {
   const watched = await deps.records
     .readWatch(lease.validator, homeVantage, signal)
     .catch(logAndReturn('Reading the verdict', undefined));
-  const standby = await findSigningStandby(deps, config, lease.holder, signal).catch(
+  if (watched?.state === 'failing') return false;
+  const standby = await findSigningStandby(deps, config, lease, signal).catch(
     logAndReturn('Reading the reports of the standbys', undefined),
   );
-  return watched?.state !== 'failing' && !standby;
+  return standby === undefined;
 };
 
 export const readSignsOfLife = async (search: ProofSearch): Promise<CutInput> => {

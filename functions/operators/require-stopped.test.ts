@@ -121,18 +121,19 @@ describe('an attestation', () => {
 });
 
 test.each([
-  ['distinct-keys', birch, 'KeysActive', 'accepted'],
-  ['distinct-keys', birch, 'StoppedWithKeys', 'HolderSigns'],
-  ['distinct-keys', birch, 'KeysPending', 'HolderSigns'],
-  ['distinct-keys', amber, 'KeysActive', 'HolderSigns'],
-  ['insert-key', birch, 'KeysActive', 'HolderSigns'],
+  ['distinct-keys', birch, 'KeysActive', 2, 'accepted'],
+  ['distinct-keys', birch, 'KeysActive', 1, 'HolderSigns'],
+  ['distinct-keys', birch, 'StoppedWithKeys', 2, 'HolderSigns'],
+  ['distinct-keys', birch, 'KeysPending', 2, 'HolderSigns'],
+  ['distinct-keys', amber, 'KeysActive', 2, 'HolderSigns'],
+  ['insert-key', birch, 'KeysActive', 2, 'HolderSigns'],
 ])(
-  'while a validator in mode %s signs and %s reports %s: %s',
-  async (mode, node, code, outcome) => {
+  'while a validator in mode %s signs and %s reports %s in term %i: %s',
+  async (mode, node, code, floor, outcome) => {
     const world = new FakeWorld();
     const { genesisHash, stash } = new FakePolkadot(createSessionKeys('active'));
     world.config = { ...world.config, chain: { kind: 'polkadot', mode, genesisHash, stash } };
-    world.reports.set(node, makeReport({ node, distress: `${code}: x` }));
+    world.reports.set(node, makeReport({ node, floor, distress: `${code}: x` }));
     expect(await play([request(0, 10), attest(60, 20)], 20, 'amber is off', world)).toBe(outcome);
   },
 );

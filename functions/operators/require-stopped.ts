@@ -81,7 +81,8 @@ export const requireStopped = async (
     deps.approvals.readBaselines(record.id, signal),
     deps.approvals.readHeads(record.validator, signal),
   ]);
-  if (await findSigningStandby(deps, config, record.node, signal)) return;
+  const { node: holder, term } = record;
+  if (term && (await findSigningStandby(deps, config, { holder, term }, signal))) return;
   const probeSignal = AbortSignal.any([signal, deps.clock.timeout(options.probeMs)]);
   const forMs = durationMs(Math.max(0, options.probeMs - singleProbeMs));
   const { signs, ...probes } = await probeForSignatures(

@@ -135,7 +135,8 @@ const describeRetired = async (
   }
   if (ended) {
     const signal = context.clock.timeout(requestMs);
-    const standby = await findSigningStandby(context, config, ended.holder, signal);
+    const last = { holder: ended.holder, term: ended.releasedTerm };
+    const standby = await findSigningStandby(context, config, last, signal);
     return {
       lines: [
         `${id} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`,

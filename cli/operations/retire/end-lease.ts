@@ -222,7 +222,7 @@ export const endLease = async (
     `An attestation states that ${describeFacts(holder)}. ${stoppedClientWarning} ${failedFenceAdvice}`,
   );
   context.output.progress(`Fence command: ${fenceCommand}`);
-  if (!(await findSigningStandby(context, config, node, context.clock.timeout(requestMs)))) {
+  if (!(await findSigningStandby(context, config, lease, context.clock.timeout(requestMs)))) {
     await requireSilentHolder(context, config, {
       signer: holder,
       ifSigning: {
