@@ -455,7 +455,7 @@ export const fullParts: readonly CiPart[] = [
     description: 'every rig scenario and its control',
     needs: [...rigNeeds, 'cometbft'],
     inputs: systemInputs,
-    jobs: [alone(npm('rig', '--jobs 3'))],
+    jobs: [alone(npm('rig'))],
   },
   {
     name: 'browser',

@@ -5,7 +5,7 @@ import type { EvidenceKind } from '../../../core/safety/evidence.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../../core/safety/time.ts';
 import { getHeight } from '../../../core/safety/watermark.ts';
-import { ids, validator } from '../../../cli/operations/sandbox/enrol.ts';
+import { drillTiming, ids, validator } from '../../../cli/operations/sandbox/enrol.ts';
 import { isSignedTwice, toWitness } from '../../../cli/operations/sandbox/chain.ts';
 import { untilSigned, untilStandbyReady, untilWatched } from '../../../cli/commands/drill/ready.ts';
 import { runFault, type Signature } from '../../../local/fault-run.ts';
@@ -30,6 +30,8 @@ const detectMs = 90_000;
  */
 const staysMs = 25_000;
 const settledMs = 45_000;
+/** A holder that cannot reach the table has stopped after this time. */
+const steadyMs = drillTiming.leaseMs + drillTiming.stopMs;
 const statement = 'I have pulled the plug of amber, and seen it dark.';
 
 interface Progress {
@@ -39,9 +41,27 @@ interface Progress {
   firstNew: Signature | null;
   back: boolean;
   asked: Set<string>;
-  /** How the newest execution ended. */
+  /** How the first execution after the fault ended. */
   end: string | null;
+  /** The executions and messages from before the fault, which do not count. */
+  earlier: { readonly executions: number; readonly messages: number };
 }
+
+/**
+ * The functions' cold starts can delay the table for longer than the rig's short lease. The holder
+ * then stops for a moment, and Watch may start a failover, which it later withdraws.
+ */
+const untilSteady = async ({ clock, cloud, view, getContext }: RigWorld): Promise<void> => {
+  const { records } = getContext('requester');
+  let sinceMs = clock.monotonicMs();
+  await until(clock, detectMs, 'a steady holder', async () => {
+    const report = await records.readReport(id, ids.amber);
+    const isMoving = cloud.states.executions().some(({ status }) => status === 'RUNNING');
+    if (report?.signing !== true || isMoving) sinceMs = clock.monotonicMs();
+    return elapsedMs(sinceMs, clock.monotonicMs()) > steadyMs;
+  });
+  await untilSigned(clock, view);
+};
 
 /** Plays the approvers, responding once to each open request. */
 const respondToOpenRequest = async (
@@ -107,20 +127,20 @@ const poll = async (
     progress.back = true;
     await scenario.after(world);
   }
-  const newest = cloud.states.executions()[0];
-  if (!newest) return;
+  const execution = cloud.states.executions()[progress.earlier.executions];
+  if (!execution) return;
   const { status, error } = await getContext('requester').workflow.describe(
-    executionName.parse(newest.name),
+    executionName.parse(execution.name),
   );
   progress.end = status === 'RUNNING' ? null : (error ?? status);
 };
 
-/** The steps of the newest execution, to explain a failure. */
-const describeExecution = async (world: RigWorld): Promise<string> => {
-  const newest = world.cloud.states.executions()[0];
-  if (!newest) return 'no execution was started';
+/** The steps of the first execution after the fault, to explain a failure. */
+const describeExecution = async (world: RigWorld, { earlier }: Progress): Promise<string> => {
+  const execution = world.cloud.states.executions()[earlier.executions];
+  if (!execution) return 'no execution was started';
   const steps = buildSteps(
-    await world.getContext('requester').workflow.history(executionName.parse(newest.name)),
+    await world.getContext('requester').workflow.history(executionName.parse(execution.name)),
   );
   return steps.map(({ state, sentence }) => `${state}: ${sentence}`).join(' | ');
 };
@@ -174,6 +194,7 @@ export const runScenario = async (
     back: false,
     asked: new Set(),
     end: null,
+    earlier: { executions: 0, messages: 0 },
   };
   let lastError = '';
   let ended = 'nobody' as Row['ended'];
@@ -193,8 +214,11 @@ export const runScenario = async (
       await untilStandbyReady(world.getContext('requester'));
       await cloud.startSchedules();
       await untilWatched(world.getContext('requester'));
-      // The functions' cold starts can delay the table for longer than the rig's short lease.
-      await untilSigned(clock, view);
+      await untilSteady(world);
+      progress.earlier = {
+        executions: cloud.states.executions().length,
+        messages: cloud.published.length,
+      };
     },
     inject: async () => {
       await scenario.fault(world);
@@ -224,12 +248,12 @@ export const runScenario = async (
     doubleSigned: counts.doubleSigned,
     lateSignatures: counts.late,
     missed: counts.missed,
-    called: cloud.published.length,
+    called: cloud.published.length - progress.earlier.messages,
   };
   const problems = findProblems(scenario, row);
   const explanation =
     problems.length === 0
       ? ''
-      : `${problems.join('; ')}. ${lastError} ${await describeExecution(world)}`;
+      : `${problems.join('; ')}. ${lastError} ${await describeExecution(world, progress)}`;
   return { ...row, ok: problems.length === 0, why: explanation };
 };
