@@ -53,12 +53,16 @@ test('a turn that lies far ahead holds up nothing', async () => {
   expect(await takeTurns(table.connect(), [page], 1)).toEqual([0]);
 });
 
-test('a process whose clock is behind waits no longer than the queue is long', async () => {
+test.each([
+  [4_000, [500, 1_000]],
+  [20_000, [500, 1_000]],
+  [3_600_000, [0, 500]],
+])('after a turn by a clock %i ms ahead, the next two wait %j ms', async (aheadMs, waitsMs) => {
   const table = new MemoryTable().connect();
   const { clock: ahead } = new FakeWorld();
-  await ahead.run(ahead.sleep(durationMs(4_000)));
+  await ahead.run(ahead.sleep(durationMs(aheadMs)));
   await new TopicPace(table, ahead).awaitTurn(page);
-  expect(await takeTurns(table, [page], 1)).toEqual([500]);
+  expect(await takeTurns(table, [page, page], 2)).toEqual(waitsMs);
 });
 
 test('without the table, a process still spaces its own messages', async () => {

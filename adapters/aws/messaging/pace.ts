@@ -14,6 +14,8 @@ type Lane = keyof typeof intervalsMs;
 
 /** A function must not time out in the queue. A longer one starts again, at twice the rate. */
 const maxQueueMs = 12_000;
+/** A queue that began further in the future than this is an error, and holds up nothing. */
+const maxClockLeadMs = 120_000;
 const tableTimeoutMs = durationMs(1_000);
 
 const getLane = ({ kind, severity = 'critical', over, update }: Notice): Lane => {
@@ -61,14 +63,18 @@ export class TopicPace {
     const nowMs = this.#clock.epochMs();
     const options = { what: 'update', signal: this.#clock.timeout(tableTimeoutMs) };
     const names = { '#nextMs': 'nextMs' };
+    const isOver = 'attribute_not_exists(#nextMs) OR #nextMs <= :now';
+    // To a clock that is behind, even a short queue ends far in the future.
+    const isTooLong = '#nextMs > :max AND NOT (#firstMs > :now AND #firstMs <= :maxFirst)';
     const takeNow = {
       UpdateExpression: 'SET #firstMs = :now, #nextMs = :next',
-      ConditionExpression: 'attribute_not_exists(#nextMs) OR #nextMs <= :now OR #nextMs > :max',
+      ConditionExpression: `${isOver} OR (${isTooLong})`,
       ExpressionAttributeNames: { ...names, '#firstMs': 'firstMs' },
       ExpressionAttributeValues: toItem({
         ':next': nowMs + intervalMs,
         ':now': nowMs,
         ':max': nowMs + maxQueueMs,
+        ':maxFirst': nowMs + maxClockLeadMs,
       }),
     };
     try {
