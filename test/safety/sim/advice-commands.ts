@@ -52,17 +52,6 @@ const writeValidators = ({ folder }: Desk, ...validators: ValidatorConfig[]): st
   return file;
 };
 
-const editAndApply = async (desk: Desk, context: Context, text: string): Promise<CommandResult> => {
-  const config = structuredClone(desk.inspect().config);
-  const { policy } = config;
-  if (/\battested\b.*policy\.evidence/.test(text) && !policy.evidence.includes('attested')) {
-    policy.evidence.push('attested');
-    policy.assumptions.attested = 'Whoever attests has cut the power first.';
-  }
-  desk.onApplied?.(config);
-  return apply(context, writeValidators(desk, config), answers);
-};
-
 /** The lowest stated capacity applies, so every validator on the machine states the new one. */
 const raiseCapacity = (desk: Desk, { id, host, options }: Machine): Promise<CommandResult> => {
   const capacity = (options.node.capacity ?? 0) + 1;
@@ -73,6 +62,19 @@ const raiseCapacity = (desk: Desk, { id, host, options }: Machine): Promise<Comm
   ];
   for (const node of nodes) if (node.id === id) node.capacity = capacity;
   return apply(desk.operators.createContext(jo), writeValidators(desk, ...fleet), answers);
+};
+
+const editAndApply = async (desk: Desk, context: Context, text: string): Promise<CommandResult> => {
+  const full = findMachine(desk, /off ([\w-]+) with .* raise its capacity/.exec(text)?.[1]);
+  if (full) return raiseCapacity(desk, full);
+  const config = structuredClone(desk.inspect().config);
+  const { policy } = config;
+  if (/\battested\b.*policy\.evidence/.test(text) && !policy.evidence.includes('attested')) {
+    policy.evidence.push('attested');
+    policy.assumptions.attested = 'Whoever attests has cut the power first.';
+  }
+  desk.onApplied?.(config);
+  return apply(context, writeValidators(desk, config), answers);
 };
 
 const adopt = (desk: Desk, context: Context, without?: string): Promise<CommandResult> | null => {
@@ -137,8 +139,6 @@ export const runStep = async (desk: Desk, step: Step): Promise<readonly string[]
     if (record) desk.operators.attest(record);
     return [];
   }
-  const full = findMachine(desk, /off ([\w-]+) .* capacity/.exec(step.command)?.[1]);
-  if (full) return listLines(await raiseCapacity(desk, full));
   if (step.command.startsWith('baton ')) {
     const result = await runBaton(desk, step);
     return result ? listLines(result) : [];

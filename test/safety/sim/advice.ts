@@ -15,9 +15,12 @@ const maxAdviceMs = 600_000;
 const pollMs = durationMs(12_000);
 const pollsPerMinute = 5;
 
+const labelledCommands = /^\s*(?:next|then|on [\w-]+|only if [\w ]+):\s+(.+)$/i;
+const sentenceCommand = / run: (baton .*\w)$/;
+
 const listSteps = (lines: readonly string[]): Step[] =>
   lines.flatMap((line, index) => {
-    const commands = /^\s*(?:next|then|on [\w-]+|only if [\w ]+):\s+(.+)$/i.exec(line)?.[1];
+    const commands = (sentenceCommand.exec(line) ?? labelledCommands.exec(line))?.[1];
     const text = lines.slice(Math.max(0, index - 2), index + 1).join(' ');
     return commands?.split(' && ').map((command) => ({ command, text })) ?? [];
   });

@@ -32,8 +32,13 @@ describe('machines with 12 validators', () => {
     },
   );
 
-  it('the advice starts a standby that Baton has powered off, and that ends the outage', async () => {
-    expect((await runMachines({ seed: 270_108_055 })).violations).toEqual([]);
+  it.each([
+    ['the advice starts a standby that Baton has powered off', 270_108_055],
+    ['the advice makes room on the only standby that runs', 270_109_056],
+    ['the advice makes room for two validators', 270_109_082],
+    ['12 requests from functions whose clocks differ do not suspend the email', 270_109_015],
+  ])('%s, and every validator recovers', async (_, seed) => {
+    expect((await runMachines({ seed })).violations).toEqual([]);
   });
 
   it('replays a seed exactly', async () => {
