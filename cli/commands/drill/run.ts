@@ -18,7 +18,7 @@ import { isSignedTwice, toWitness } from '../../operations/sandbox/chain.ts';
 import { recoverCold } from './cold-recovery.ts';
 import { validator } from '../../operations/sandbox/enrol.ts';
 import type { DrillOptions, DrillResult } from './options.ts';
-import { untilSigned, untilStandbyReady, untilWatched } from './ready.ts';
+import { untilSigned, untilStandbyReady, untilSteady, untilWatched } from './ready.ts';
 import { scenarios, type Scenario } from '../../operations/sandbox/scenarios.ts';
 import { formatFindings } from './summary.ts';
 import { startWorld, type World, rethrowWithGuardLogs } from '../../operations/sandbox/world.ts';
@@ -61,6 +61,8 @@ class Drill {
   /** How the last execution ended: SUCCEEDED, or the name of its failure state. */
   end = '';
   downMs: number | null = null;
+  /** How many executions started before the fault. */
+  #earlierExecutions = 0;
   #cause = '';
   #summary = '';
 
@@ -88,6 +90,12 @@ class Drill {
     await cloud.startSchedules();
     await untilWatched(getContext('requester'));
     this.report('Baton sees the signatures through two RPC endpoints. The validator is healthy.');
+  }
+
+  async becomeSteady(): Promise<void> {
+    const { cloud, getContext } = this.#world;
+    await untilSteady(getContext('requester'), cloud);
+    this.#earlierExecutions = cloud.states.executions().length;
   }
 
   /** From now on the chain advances only while the holder signs. */
@@ -143,7 +151,7 @@ class Drill {
       this.#options.clock,
       60_000,
       'the start of a failover',
-      async () => cloud.states.executions()[0],
+      async () => cloud.states.executions()[this.#earlierExecutions],
     );
     this.report(`${describeTrigger(this.#scenario)} (execution ${started.name}).`);
     return executionName.parse(started.name);
@@ -271,6 +279,7 @@ const drillGuarded = async (
     untilSigning: async () => {
       await drill.becomeHealthy();
       await options.web?.healthy?.();
+      await drill.becomeSteady();
     },
     inject: () => drill.break(),
     untilTakeover: () => drill.untilTakeover(),

@@ -7,7 +7,12 @@ import { durationMs, elapsedMs, type MonotonicMs } from '../../../core/safety/ti
 import { getHeight } from '../../../core/safety/watermark.ts';
 import { drillTiming, ids, validator } from '../../../cli/operations/sandbox/enrol.ts';
 import { isSignedTwice, toWitness } from '../../../cli/operations/sandbox/chain.ts';
-import { untilSigned, untilStandbyReady, untilWatched } from '../../../cli/commands/drill/ready.ts';
+import {
+  untilSigned,
+  untilStandbyReady,
+  untilSteady,
+  untilWatched,
+} from '../../../cli/commands/drill/ready.ts';
 import { runFault, type Signature } from '../../../local/fault-run.ts';
 import { until } from '../../../local/until.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
@@ -46,22 +51,6 @@ interface Progress {
   /** The executions and messages from before the fault, which do not count. */
   earlier: { readonly executions: number; readonly messages: number };
 }
-
-/**
- * The functions' cold starts can delay the table for longer than the rig's short lease. The holder
- * then stops for a moment, and Watch may start a failover, which it later withdraws.
- */
-const untilSteady = async ({ clock, cloud, view, getContext }: RigWorld): Promise<void> => {
-  const { records } = getContext('requester');
-  let sinceMs = clock.monotonicMs();
-  await until(clock, detectMs, 'a steady holder', async () => {
-    const report = await records.readReport(id, ids.amber);
-    const isMoving = cloud.states.executions().some(({ status }) => status === 'RUNNING');
-    if (report?.signing !== true || isMoving) sinceMs = clock.monotonicMs();
-    return elapsedMs(sinceMs, clock.monotonicMs()) > steadyMs;
-  });
-  await untilSigned(clock, view);
-};
 
 /** Plays the approvers, responding once to each open request. */
 const respondToOpenRequest = async (
@@ -214,7 +203,8 @@ export const runScenario = async (
       await untilStandbyReady(world.getContext('requester'));
       await cloud.startSchedules();
       await untilWatched(world.getContext('requester'));
-      await untilSteady(world);
+      await untilSteady(world.getContext('requester'), cloud, steadyMs);
+      await untilSigned(clock, view);
       progress.earlier = {
         executions: cloud.states.executions().length,
         messages: cloud.published.length,
