@@ -267,9 +267,9 @@ describe('the page', () => {
     });
   });
   test('has a valid guard configuration, whose scripts exist', () => {
-    const chain = registry['systemd']?.node.parse(
-      (JSON.parse(block('json')) as { chain: unknown }).chain,
-    ) as unknown as {
+    // `baton node add` takes the kind from validators.yaml.
+    const written = (JSON.parse(block('json')) as { chain: object }).chain;
+    const chain = registry['systemd']?.node.parse({ kind: 'systemd', ...written }) as unknown as {
       stateCheckCommand: string[];
     };
     expect(chain.stateCheckCommand[0]).toBe('/usr/local/lib/baton/lnd-state-check.sh');
