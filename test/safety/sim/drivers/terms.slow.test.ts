@@ -112,8 +112,11 @@ const ways: readonly Way[] = [
   {
     title: 'two reinstatements without a relinquish',
     begin: async (operator) => {
+      const { deployment } = operator;
       move(operator);
-      await waitForEnd(operator.deployment);
+      await waitForEnd(deployment);
+      // With distinct keys that move has gone through, and the stash must not choose a fenced node.
+      if (deployment.model.hasDistinctKeys) assert(await settle(deployment));
       move(operator);
     },
     requests: 2,
@@ -254,9 +257,12 @@ describe.each(cases)('$way.title, cut off at $moment, then $disturbance', (one) 
       deployment.missedMs = 0;
       let isCut = false;
       let hasReturned = false;
+      let isStandbySigning = false;
       const cut = (): void => {
-        if (!isCut) cutOffHolder(deployment, disturbance, cutMs * (way.requests ?? 1));
+        if (isCut) return;
         isCut = true;
+        isStandbySigning = deployment.lastSigner === deployment.standby;
+        cutOffHolder(deployment, disturbance, cutMs * (way.requests ?? 1));
       };
       world.beforeState(moment, cut);
       world.writeListeners.push(({ pk }) => {
@@ -266,7 +272,10 @@ describe.each(cases)('$way.title, cut off at $moment, then $disturbance', (one) 
       });
       await way.begin(operator);
       expect([await settle(deployment), isCut]).toEqual([true, moment !== never]);
-      if (moment === leaseWrite && way.signsOnAt.includes(moment)) expect(hasReturned).toBe(true);
+      if (moment === leaseWrite && way.signsOnAt.includes(moment)) {
+        // With distinct keys the stash has chosen the standby, so the move must go through.
+        expect(hasReturned).toBe(!isStandbySigning);
+      }
       expect(deployment.missedMs).toBeLessThanOrEqual(
         getCaseBudgetMs(one, operator.environment.meter.pace),
       );
